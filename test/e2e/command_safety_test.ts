@@ -107,5 +107,5 @@ test("doctor finds a directory and an address that would stop the start", async 
 test.if(process.platform === "linux")("a server that could accept no client does not start", () => {
   const script = 'ulimit -n 64; exec "$0" server zoo.cfg';
   const { code, err } = runProcessSync(["sh", "-c", script, zoonBinary], { cwd, timeoutMs: 30_000 });
-  expect([code, err]).toEqual([1, expect.stringContaining("limit of open files is 64")]);
+  expect([code, err]).toEqual([1, expect.stringContaining("open file limit is 64")]);
 });

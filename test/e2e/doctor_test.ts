@@ -41,7 +41,7 @@ test("a dataDir in /tmp is a finding, also where /tmp is a link", async () => {
   const zooCfg = makeTempPath();
   writeFileSync(zooCfg, "dataDir=/tmp/zoon-never-made\nclientPort=2181\n");
   expect((await doctor(zooCfg)).findings.map(({ seen }) => seen))
-    .toContain("dataDir=/tmp/zoon-never-made: the system deletes files in /tmp, at the latest when it boots");
+    .toContain("dataDir=/tmp/zoon-never-made: the system deletes files in /tmp at the next boot, or sooner");
 });
 
 test("the data is loaded as by a server, which finds damage and znodes near the size limit", async () => {
@@ -107,7 +107,7 @@ test("a log of Apache's servers tells of clients that use another protocol", asy
   const { code, findings } = await doctor("--log", log);
   expect(code).toBe(1);
   expect(findings[0].seen).toStartWith(
-    "clients speak HTTP to a port for ZooKeeper's own protocol (1 line, such as",
+    "clients speak HTTP to a port that expects the ZooKeeper protocol (1 line, such as",
   );
 });
 
@@ -129,7 +129,7 @@ test("the log of a server tells of its slow fsyncs, refused clients and other pr
   writeFileSync(log, server.err);
   const { findings } = await doctor("--log", log);
   expect(findings.map(({ seen }) => seen.replace(/ \(.*/s, "")).sort()).toEqual([
-    "clients speak HTTP to a port for ZooKeeper's own protocol",
+    "clients speak HTTP to a port that expects the ZooKeeper protocol",
     "clients were refused: too many connections from one address",
     "fsyncs of the txn log were slow",
   ]);

@@ -235,7 +235,7 @@ describe("zoon lock", () => {
     expect(await run("lock", "/locks/self", "--", ...words("lock", "/locks/other", "--", ...inner))).toEqual({
       code: 125,
       out: "",
-      err: "zoon: the command that started this one holds /locks/self, so it would wait for itself\n",
+      err: "zoon: a parent command already holds /locks/self, so waiting for it would deadlock\n",
     });
   });
 

@@ -145,7 +145,7 @@ function checkAccess(config: ServerConfig, add: AddFinding): void {
   if (isRemote && tls?.port !== undefined && auth.enforcedSchemes === undefined) {
     add(
       "warning",
-      `clients need no certificate at port ${client.port}: it is open alongside the protected port ${tls.port.port}`,
+      `clients need no certificate on port ${client.port}, which is open alongside the secure port ${tls.port.port}`,
       "remove clientPort once all clients use secureClientPort",
     );
   }
@@ -194,7 +194,7 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
     add(
       "error",
       `the disk has ${formatBytes(free)} left, and the next snapshot and log need ${formatBytes(needed)}`,
-      "make room; never delete the newest snapshot or the logs since the one before it",
+      "make room; never delete the newest snapshot or the logs since the snapshot before it",
       directory,
     );
   }

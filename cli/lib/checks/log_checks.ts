@@ -31,7 +31,7 @@ const signs: readonly {
     severity: "warning",
     seen: ([, length]) => {
       const protocol = detectForeignProtocol(Number(length));
-      return protocol && `clients speak ${protocol} to a port for ZooKeeper's own protocol`;
+      return protocol && `clients speak ${protocol} to a port that expects the ZooKeeper protocol`;
     },
     advice:
       "find the client by the address in that log line: HTTP must go to admin.serverPort, and TLS to secureClientPort",
@@ -39,7 +39,7 @@ const signs: readonly {
   {
     pattern: /it speaks (HTTP|TLS), and this port is/,
     severity: "warning",
-    seen: ([, protocol]) => `clients speak ${protocol} to a port for ZooKeeper's own protocol`,
+    seen: ([, protocol]) => `clients speak ${protocol} to a port that expects the ZooKeeper protocol`,
     advice:
       "find the client by the address in that log line: HTTP must go to admin.serverPort, and TLS to secureClientPort",
   },
@@ -59,7 +59,7 @@ const signs: readonly {
     pattern: /The disk does not take writes|No space left on device/,
     severity: "error",
     seen: () => "the disk was full or failing, and writes were refused",
-    advice: "make room; never delete the newest snapshot or the logs since the one before it",
+    advice: "make room; never delete the newest snapshot or the logs since the snapshot before it",
   },
   {
     pattern: /Write refused: the tree is full/,

@@ -96,7 +96,7 @@ export function checkLock({ storage }: ServerConfig, pid: number | undefined, ad
     } else if (Number.parseInt(lines[0]) === pid && !lines.includes(systemLine)) {
       report(
         `either ${noFfi.reason}, or ${unsupported.reason}`,
-        `see the first lines of the log of process ${pid} for the reason and the remedy`,
+        `process ${pid} gives the reason and the remedy at the start of its log`,
       );
     }
   }

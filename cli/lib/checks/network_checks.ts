@@ -76,7 +76,7 @@ function checkOwnId({ serverId, storage }: ServerConfig, here: readonly number[]
   const names = here.map((id) => `server.${id}`).join(" and ");
   add(
     "error",
-    `this is server ${serverId}, but the address of ${names} is this machine's: two servers may share one id`,
+    `this is server ${serverId}, but this machine has the address of ${names}: two servers may have the same id`,
     `write ${here[0]} into ${storage.dataDir}/myid, unless the data there belongs to server ${serverId}`,
   );
 }

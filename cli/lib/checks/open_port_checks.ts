@@ -62,7 +62,7 @@ export async function checkListedPorts(
   return [{
     severity: "warning",
     where: zooCfg,
-    seen: `other servers may connect ${open}: anybody can join and read all data`,
+    seen: `other servers can connect ${open}: anybody can join and read all data`,
     advice: adviseOnOpenPort({ ...ports[0], open, speaksTls: ensemble.tls !== undefined }),
   }];
 }
@@ -82,7 +82,7 @@ async function probePorts(ports: readonly ServerPort[], timeoutMs: number): Prom
         severity: "note",
         where,
         seen,
-        advice: "if a firewall blocks the port, run this on a server",
+        advice: "if a firewall blocks the port, run this command on one of the servers",
       }];
     }
     if (port.open === undefined || await demandsLogin(port, timeoutMs)) return [];

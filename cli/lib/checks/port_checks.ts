@@ -75,7 +75,7 @@ export async function checkPorts(
       add(
         severity,
         `the server cannot listen on ${formatHostAndPort(host, port)} (${code})`,
-        `give ${key} an address of this machine`,
+        `use one of this machine's addresses in ${key}`,
       );
     }
   }

@@ -59,7 +59,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
       where: [...lists.values()].map((group) => group.join(" and ")).join(" | "),
       seen: "their lists of servers differ",
       advice:
-        "write one list into every zoo.cfg, or change it with reconfig; restart the servers one at a time",
+        "put the same list in every zoo.cfg, or change it with reconfig; restart the servers one at a time",
     }];
   },
   (servers) => {
@@ -85,7 +85,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
     return [{
       severity: "error",
       where: leaders.map((server) => server.server).join(", "),
-      seen: "several servers lead: these servers are not one ensemble",
+      seen: "there is more than one leader: these servers do not form a single ensemble",
       advice: "check that each zoo.cfg has the same server lines",
     }];
   },

@@ -54,7 +54,7 @@ export function checkStart(config: ServerConfig, add: AddFinding): void {
   ) {
     add(
       "error",
-      "there is no database, and db.autocreate=false forbids a new one",
+      "there is no database, and db.autocreate=false forbids creating one",
       `correct dataDir, or touch ${marker}`,
     );
   }

@@ -11,5 +11,5 @@ export function createDataDirOption(use = "") {
 
 /** The times that `readTime` accepts. */
 export const timesHelp =
-  `A time is written like "2h ago", 30m, "yesterday 14:00", 2026-12-21, "2026-12-21 08:00" or
-2026-12-21T08:00:00Z. Times without a zone, and the printed ones, are local.`;
+  `Examples of times: "2h ago", 30m, "yesterday 14:00", 2026-12-21, "2026-12-21 08:00" or
+2026-12-21T08:00:00Z. Times without a zone, and all printed times, are local.`;

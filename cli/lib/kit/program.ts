@@ -15,8 +15,8 @@ import { fitText, getHelpWidth } from "./text/wrap_text.ts";
 
 const more = `
 The manual:
-  zoon help guide        lists the pages, from the tutorial to all keys
-  zoon help environment  all variables; also exit-codes and json
+  zoon help guide        lists the pages, from tutorial to config keys
+  zoon help environment  lists variables; see also exit-codes, json
 
 Examples:
   $ zoon ensemble -- zoon shell
@@ -46,7 +46,7 @@ More:
 
 /** Commander's error for the flags that name a server in other clients, such as psql and redis-cli. */
 const hostFlag = /^error: unknown option '(?:-h[^']+|-H|--hosts?(?:=[^']*)?)'/;
-const hostAdvice = "Commands that connect name their servers with -s HOST:PORT";
+const hostAdvice = "To name the server for a client command, use -s HOST:PORT";
 
 /** The flags that say where and how to connect. */
 const connectingFlag = /^--(?:server|tls|ca|cert|key|auth|auth-file|jaas|client-configuration)$/;
@@ -79,7 +79,7 @@ export function buildProgram(
   const program = new Command("zoon")
     .description("Apache ZooKeeper's job done by one executable.")
     .version(version, "--version", "print the version")
-    .helpOption("-h, --help", "print this help, or that of a command")
+    .helpOption("-h, --help", "print help for zoon or for a command")
     // Flags after a command belong to it. In `zoon shell ls -R`, `-R` belongs to `ls`.
     .enablePositionalOptions()
     // Commander's own message only counts excess arguments; refuseExcessArguments() names them.

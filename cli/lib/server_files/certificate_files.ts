@@ -161,7 +161,7 @@ export class CertificateFiles {
    */
   async revoke(name: string): Promise<string> {
     const path = this.#pathOf(name);
-    if (!existsSync(path)) throw wrongUsage(`there is no ${path} to revoke`);
+    if (!existsSync(path)) throw wrongUsage(`cannot revoke ${path}: the file does not exist`);
     const list = join(this.#directory, "revoked.pem"), away = join(this.#directory, "revoked");
     const certificate = parseCertificate(readPemFile(path), path);
     const before = existsSync(list) ? readPemFile(list) : undefined;
@@ -261,7 +261,7 @@ function makeDirectory(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true });
   } catch (error) {
-    throw failure(`cannot make ${directory}: ${describeFileError(error)}`);
+    throw failure(`cannot create ${directory}: ${describeFileError(error)}`);
   }
 }
 

@@ -26,7 +26,7 @@ const serverScriptWords: ReadonlySet<string> = new Set([
 export function collectConfigSources(file: string | undefined, flags: ServerFlags): ConfigSources {
   if (file !== undefined && serverScriptWords.has(file) && !existsSync(file)) {
     throw wrongUsage(
-      `"${file}" is a command of zkServer.sh: here "zoon server [zoo.cfg]" runs a server in the foreground until ` +
+      `"${file}" is a zkServer.sh command. With Zoon, "zoon server [zoo.cfg]" runs a server in the foreground until ` +
         'SIGTERM or Ctrl-C, and "zoon status" shows its state',
     );
   }

@@ -52,7 +52,7 @@ export function findProcessUsingData(
         directories.includes(directory)
       )
     ) {
-      return `process ${pid} is an Apache ZooKeeper server of this directory`;
+      return `process ${pid} is an Apache ZooKeeper server that uses this directory`;
     }
   }
   const port = isConfigured ? config.client?.port ?? 0 : 0;

@@ -32,7 +32,7 @@ function explainWhyVolatile(directory: string): string | undefined {
   const place = emptiedPlaces.filter(existsSync).find((each) =>
     `${real}/`.startsWith(`${realpathSync(each)}/`)
   );
-  if (place !== undefined) return `the system deletes files in ${place}, at the latest when it boots`;
+  if (place !== undefined) return `the system deletes files in ${place} at the next boot, or sooner`;
   return isInMemory(real) ? "it is in memory, and lost when the machine stops" : undefined;
 }
 

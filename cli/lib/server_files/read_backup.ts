@@ -29,7 +29,7 @@ export function readBackup(path: string, tree: DataTree = newTree()): Backup {
 /** Loads a backup that needs no log replay. @throws {CliError} If the snapshot is incomplete or fuzzy. */
 export function readExactBackup(path: string): Backup {
   const backup = readBackup(path);
-  if (backup.isExact === false) throw failure(`${path} is not exact: ${fuzzyRemedy}`);
+  if (backup.isExact === false) throw failure(`${path} is a fuzzy snapshot: ${fuzzyRemedy}`);
   return backup;
 }
 

@@ -96,7 +96,7 @@ export class ChildEnsemble implements AsyncDisposable {
     const result = await awaitWithTimeout(Promise.race([this.#started.promise, aborted]), startMaxMs);
     if (result === true) return;
     if (result !== undefined) throw result;
-    for (const id of this.#notServing) this.#showLog(id, "does not serve");
+    for (const id of this.#notServing) this.#showLog(id, "is not serving clients");
     throw failure(`the ensemble did not start within ${startMaxMs / 1000} s`);
   }
 
@@ -148,5 +148,7 @@ export function makeTemporaryDirectory(parent = process.env.TMPDIR): string {
       problems.push(`${place} (${describeFileError(error)})`);
     }
   }
-  throw failure(`cannot make a directory in ${problems.join(", ")}: name another place with --data-dir`);
+  throw failure(
+    `cannot create a directory in ${problems.join(", ")}: choose another location with --data-dir`,
+  );
 }

@@ -30,7 +30,7 @@ export async function openConsolePort(
   { port, mayWrite, storage, logger }: ConsolePortOptions,
 ): Promise<{ close(): void }> {
   if (server.port === undefined) {
-    throw wrongUsage("--console needs a port for clients without TLS: set clientPort");
+    throw wrongUsage("--console needs a plaintext client port: set clientPort");
   }
   const isAnywhere = server.address === undefined || server.address === "0.0.0.0" || server.address === "::";
   const serverAddress = formatHostAndPort(isAnywhere ? loopback : server.address!, server.port);
@@ -45,7 +45,7 @@ export async function openConsolePort(
       const listener = createServer((socket) => answerWords(socket, server)).listen(words);
       return { flags: ["--words", words], close: () => void listener.close() };
     },
-    onFailure: (code, reason) => logger.warn("The console has ended", { code, reason }),
+    onFailure: (code, reason) => logger.warn("The console process exited", { code, reason }),
   }).catch((error: Error) => {
     throw failure(`--console ${port}: ${error.message}`);
   });

@@ -70,7 +70,7 @@ export function readLayout(directory: string): Layout | undefined {
   if (!names.includes(layoutName)) {
     const some = names.slice(0, 3).join(", ") + (names.length > 3 ? ", …" : "");
     throw failure(
-      `${directory} is not the directory of an ensemble, and is not empty (${some}): choose another --data-dir`,
+      `${directory} is not an ensemble directory, and is not empty (${some}): choose another --data-dir`,
     );
   }
   const path = join(directory, layoutName);
@@ -113,7 +113,7 @@ export function makeDirectory(directory: string): boolean {
   try {
     return mkdirSync(directory, { recursive: true }) !== undefined;
   } catch (error) {
-    throw failure(`cannot make ${directory}: ${describeFileError(error)}`);
+    throw failure(`cannot create ${directory}: ${describeFileError(error)}`);
   }
 }
 

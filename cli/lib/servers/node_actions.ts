@@ -11,7 +11,7 @@ export const nodeActions = {
   cut: { about: "Cut servers off from the other servers", example: "leader" },
   heal: { about: "Reconnect servers that were cut off", example: "3" },
   slow: { about: "Give servers a slow disk", example: "leader --delay 300ms" },
-  fast: { about: "Restore the normal disk speed of servers", example: "3" },
+  fast: { about: "Return servers to normal disk speed", example: "3" },
 } as const;
 
 export type NodeAction = keyof typeof nodeActions;

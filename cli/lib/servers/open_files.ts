@@ -18,7 +18,7 @@ export function findOpenFileLimitProblem(
   const needed = filesReserved + 2 * (ensemble?.membership.servers.length ?? 0) + clientsMin;
   if (limit < 0 || limit >= needed) return undefined;
   return {
-    seen: `the limit of open files is ${limit}, and this server needs at least ${needed} to accept clients`,
+    seen: `the open file limit is ${limit}, and this server needs at least ${needed} to accept clients`,
     advice: "raise it with ulimit -n, systemd's LimitNOFILE, or Docker's --ulimit nofile",
   };
 }

@@ -197,7 +197,7 @@ const table: readonly Row[] = [
       if (limit === 0 || count < limit * 0.8) return undefined;
       return {
         severity: "warning",
-        seen: `${address} has ${count} connections, and ${limit} are allowed for one address`,
+        seen: `${address} has ${count} connections; the limit per address is ${limit}`,
         advice: "look for a client that leaks connections; behind a NAT, raise maxClientCnxns",
       };
     },
@@ -208,7 +208,7 @@ const table: readonly Row[] = [
       return !(refused > 0) ? undefined : {
         severity: "warning",
         seen: `${refused} connections were refused since its start`,
-        advice: "its log names the addresses and the limit: maxClientCnxns for one address, maxCnxns for all",
+        advice: "its log names the addresses and the limit: maxClientCnxns per address, maxCnxns in total",
       };
     },
   },
@@ -221,7 +221,7 @@ const table: readonly Row[] = [
         severity: "warning",
         seen: rejected > 0
           ? `${rejected} requests were refused as too large`
-          : `a reply took ${formatBytes(largest)}, and clients accept ${
+          : `the largest reply was ${formatBytes(largest)}; clients accept at most ${
             formatBytes(defaultBytesMax)
           } by default`,
         advice:
@@ -238,7 +238,7 @@ const table: readonly Row[] = [
         return {
           severity: "warning",
           seen:
-            `${cut} of ${connections.length} clients have the session timeout ${bound} ms, which is ${key}`,
+            `${cut} of ${connections.length} clients have a session timeout of ${bound} ms, equal to ${key}`,
           advice: `they probably asked for a different timeout; change ${key} or tickTime if that matters`,
         };
       }

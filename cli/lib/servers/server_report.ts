@@ -66,7 +66,7 @@ export function readSrvr(text: string): ServerFinding {
   const [, zxid] = /^(0x[0-9a-f]{1,16})$/.exec(fields.get("Zxid") ?? "") ?? [];
   if (mode === undefined || zxid === undefined) {
     const problem = text === ""
-      ? "closes connections without an answer: it has too many (see its log), or this is not its client port"
+      ? "closes connections without an answer: it is at its connection limit (see its log), or this is not its client port"
       : "answers, but not as a ZooKeeper server does";
     return { kind: "unreachable", problem, nothingListens: false };
   }

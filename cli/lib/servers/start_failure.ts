@@ -59,7 +59,7 @@ function describePortPurpose({ address }: ListenError, config: ServerConfig): Po
   }
   const secure = config.tls?.port;
   if (secure !== undefined && (address?.port === secure.port || config.client === undefined)) {
-    return { ...secure, purpose: " for clients with TLS", remedy: "choose another secureClientPort" };
+    return { ...secure, purpose: " for TLS clients", remedy: "choose another secureClientPort" };
   }
   const { host, port } = config.client ?? { host: "", port: 0 };
   return { host, port, purpose: "", remedy: "choose another with --client-port" };

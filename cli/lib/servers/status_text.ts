@@ -70,7 +70,7 @@ export function formatStatus(
   if (silent.length > 0) {
     const names = silent.map(({ server }) => server).join(", ");
     say(
-      `Add mntr to the 4lw.commands.whitelist of ${names} to see faults of disks, ports and the tree.`,
+      `Add mntr to the 4lw.commands.whitelist of ${names} to see disk, port and data tree problems.`,
       null,
     );
   }
@@ -113,7 +113,7 @@ function describeLeadership(
   if (leaders.length > 1) {
     const names = leaders.map(({ server }) => server).join(" and ");
     const why = "they belong to different ensembles, or one of them was leader until a moment ago";
-    return { text: `${names} all say that they lead: ${why}.`, style: "red" };
+    return { text: `${names} each claim to be the leader: ${why}.`, style: "red" };
   }
   const [leader] = leaders;
   if (leader.report?.mode === "standalone") {

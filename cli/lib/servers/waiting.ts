@@ -30,7 +30,7 @@ export function parseWaiting(figures: ReadonlyMap<string, string> | undefined): 
   const damage = figures.get("healing_reason");
   return damage === undefined
     ? undefined
-    : { seen: `it needs the data of a leader (${damage})`, next: "see its log" };
+    : { seen: `it needs to copy a leader's data (${damage})`, next: "see its log" };
 }
 
 export function formatWaitReason({ seen, next }: Waiting): string {
@@ -67,7 +67,7 @@ export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered
   return {
     ...waiting,
     next:
-      `it hears nothing from ${running.join(" and ")}, which ${
+      `it receives no messages from ${running.join(" and ")}, which ${
         running.length === 1 ? "is" : "are"
       } running. ` +
       "Check the network, the firewall and the server.N lines: run zoon doctor ZOO.CFG on its machine to test the ports",

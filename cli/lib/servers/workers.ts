@@ -44,7 +44,7 @@ export function readWorkers(
     throw wrongUsage(`--workers ${workers} needs a fixed secureClientPort, not 0`);
   }
   if (config.client === undefined && config.tls?.port === undefined) {
-    throw wrongUsage(`--workers ${workers} needs a port for clients, and none is configured`);
+    throw wrongUsage(`--workers ${workers} needs a client port, and none is configured`);
   }
   return { count: count.data - 1, command: [...getOwnCommand(), "server-worker"], logLevel, logFormat };
 }

@@ -65,7 +65,7 @@ function* describeLeftoverAcls({ state: { locked, extended } }: ApplyError): Gen
   if (extended.length > 0) {
     yield `${
       formatCount(extended.length, "znode")
-    } may have extra ACL entries, which let this client continue`;
+    } may have extra ACL entries, added to give this client temporary access`;
   }
 }
 

@@ -182,7 +182,9 @@ function mapZnodesToFiles(
   const files = new Map<string, Uint8Array | null>();
   for (const { relativePath, data } of znodes) {
     const name = relativePath.slice(relativePath.lastIndexOf("/") + 1);
-    if (name === dataFile) throw refuseName(root, relativePath, "that file holds the data of its parent");
+    if (name === dataFile) {
+      throw refuseName(root, relativePath, "its name is reserved for the file with the parent's data");
+    }
     if (Buffer.byteLength(name) > nameBytesMax) throw refuseName(root, relativePath, "its name is too long");
     if (process.platform === "win32" && notOnWindows.test(name)) {
       throw refuseName(root, relativePath, "Windows does not allow this name");
@@ -255,7 +257,7 @@ function refuseUnknownFiles(
   if (paths.length === 0) return;
   const advice = znodes.length === 1
     ? ""
-    : ". --delete would delete all of that, and --delete --dry-run lists each file";
+    : ". --delete would delete everything not in the export, and --delete --dry-run lists each file";
   throw failure(
     `${formatShortList(paths, namedMax)} ${paths.length === 1 ? "is" : "are"} not in ${showText(root)}. ` +
       `Nothing was written; name an empty directory${advice}`,
@@ -265,7 +267,9 @@ function refuseUnknownFiles(
 /** An empty subtree is usually a wrong path, or a wrong server. */
 function refuseEmptySource({ root, directory }: DirectoryPlan): CliError {
   return wrongUsage(
-    `The source is empty: ${showText(root)} has no children that a directory can hold, so --delete refuses ` +
+    `The source is empty: ${
+      showText(root)
+    } has no children that can be exported as files, so --delete refuses ` +
       `it. Nothing was written to ${showText(directory)}`,
   );
 }
@@ -285,7 +289,7 @@ async function writeFiles(staging: string, plan: DirectoryPlan, options: FileOpt
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "EEXIST") {
-        throw refuseName(root, path, "this file system cannot tell its name from that of another znode");
+        throw refuseName(root, path, "this file system treats its name and another znode's name as the same");
       }
       if (code === "ENAMETOOLONG") throw refuseName(root, path, "its name or path is too long");
       throw error;
@@ -303,7 +307,7 @@ function explainFileError(error: unknown, directory: string, state: string): Cli
 function refuseName(root: string, relativePath: string, reason: string): CliError {
   const path = joinSubtreePath(root, relativePath);
   return failure(
-    `${showText(path)} cannot be a file: ${reason}. Nothing was written; export to JSON instead`,
+    `${showText(path)} cannot be exported as a file: ${reason}. Nothing was written; export to JSON instead`,
     { path },
   );
 }

@@ -10,10 +10,10 @@ import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
 
 /** Why everybody can read the data of a znode, and the remedy. */
 export const exposures = {
-  keptAcl: "they keep their open ACL; --acls applies that of the source",
+  keptAcl: "they keep their open ACL; --acls applies the source's ACL",
   noAcl:
     'the source gives them no "acl", and ACLs are not inherited; add one, or protect the parent and use --no-acls',
-  openedAcl: 'the source gives them no "acl", so --acls opens them',
+  openedAcl: 'the source gives them no "acl", so --acls gives them an open ACL',
 } as const;
 
 export type Exposure = keyof typeof exposures;

@@ -109,7 +109,9 @@ export function planCounters(
   let stepsLeft = stepsMax;
   const counters = gaps.filter(({ from, to }) => (stepsLeft -= to - from) >= 0);
   const losses = gaps.slice(counters.length)
-    .map((gap) => describeLoss(gap, `one command advances counters by ${groupDigits(stepsMax)} at most`));
+    .map((gap) =>
+      describeLoss(gap, `a single command can advance counters by at most ${groupDigits(stepsMax)} in total`)
+    );
   return { counters, warnings: shortenLossList(losses) };
 }
 
@@ -140,7 +142,7 @@ export async function advanceCounters(
 
 function describeLoss({ path, from, to }: Counter, reason: string): string {
   return `The sequence counter of ${showText(path)} is ${from}, not ${to} as in the original: ${reason}. ` +
-    "create -s there reuses old numbers, and fails if the name already exists";
+    "create -s under this znode reuses old numbers, and fails if the name already exists";
 }
 
 function shortenLossList(losses: string[]): string[] {

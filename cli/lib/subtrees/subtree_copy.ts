@@ -126,7 +126,7 @@ export async function moveSubtree(
   const advice = isAtomic
     ? {
       remedy: `If ${from} still exists, move it again`,
-      aclRemedy: "setAcl removes the extra entries, which are the last ones",
+      aclRemedy: "Use setAcl to remove the extra entries, which are at the end of each ACL",
     }
     : { remedy: `${from} is unchanged. ${describeCompletion(move, `deleteall ${quoteForShell(from)}`)}` };
   // The copy gets its counters and final ACLs before anything is deleted.

@@ -12,9 +12,9 @@ import { withTlsFlags } from "./tls_flags.ts";
 export const credentialsVariable = "ZOON_AUTH";
 
 /** Help of the flags `--auth`, `--auth-file` and `--jaas`. */
-export const authHelp = "digest:user:password, or sasl:user:password to log in by SASL; may be repeated";
-export const authFileHelp = "a file with such credentials, one per line";
-export const jaasHelp = "log in by SASL with the Client section of this JAAS file";
+export const authHelp = "digest:user:password, or sasl:user:password for SASL login; may be repeated";
+export const authFileHelp = "file of --auth credentials, one per line";
+export const jaasHelp = "JAAS file whose Client section is used for SASL login";
 
 export interface CredentialFlags {
   /** `scheme:credentials`, such as `digest:user:password`. */

@@ -74,7 +74,7 @@ function readOwnKey(file: string, keyFile: string | undefined, password: string)
   const { keys, trusted } = readStoreFile(file, password);
   if (keys.length > 0) return chooseBestKey(file, keys, Usage.clientAuth);
   if (keyFile === undefined) {
-    throw wrongUsage(`${describeKeySource(file)} has no private key: name it with --key`);
+    throw wrongUsage(`${describeKeySource(file)} has no private key: pass the key file with --key`);
   }
   const separate = readStoreFile(keyFile, password).keys;
   if (separate.length === 0) throw wrongUsage(`${describeKeySource(keyFile)} has no private key`);

@@ -132,7 +132,7 @@ function explainSrvrReply(answer: string): string {
   if (mode === "read-only") return "is read-only at the moment; use zoon shell -r to connect anyway";
   if (mode !== undefined) return `is up (${mode}) but did not open a session`;
   if (answer.includes("not in the whitelist")) return "is up but did not open a session";
-  return "closes connections without an answer: it has too many (see its log), or this is not its client port";
+  return "closes connections without an answer: it is at its connection limit (see its log), or this is not its client port";
 }
 
 /** @param code The error with which a server's disk refuses writes, such as ENOSPC. */

@@ -37,7 +37,7 @@ export async function checkRequestSize(client: ZooKeeper, bytes: number, path: s
     // An error reply proves that the server accepts a request of this size.
     if (!(error instanceof ConnectionLossError)) return;
     if (error.reason.startsWith("not sent")) throw error;
-    const reason = `${bytes} bytes were not sent, because the server closes the connection at this size. ` +
+    const reason = `${bytes} bytes were not sent, because the server disconnects on requests this large. ` +
       "Raise jute.maxbuffer on all servers";
     throw makeBadArgumentsError("write", path, reason);
   }

@@ -19,13 +19,13 @@ export const passwordVariable = "ZOON_KEY_PASSWORD";
 /** Gives a command the flags `--tls`, `--ca`, `--cert` and `--key`. */
 export function withTlsFlags<C extends CommandUnknownOpts>(command: C): C {
   command
-    .addOption(new Option("--tls", "connect by TLS, to the secure port; implied by --ca, --cert and --key"))
+    .addOption(new Option("--tls", "connect to the secure port over TLS; implied by --ca, --cert and --key"))
     .addOption(
       new Option("--ca <file>", "CA that signed the servers' certificates (default: the system's)"),
     )
-    .addOption(new Option("--cert <file>", "certificate of this client, if servers ask for one"))
+    .addOption(new Option("--cert <file>", "client certificate, if the servers ask for one"))
     .addOption(
-      new Option("--key <file>", `key of --cert, if in another file; password in ${passwordVariable}`),
+      new Option("--key <file>", `private key, if not in --cert; password in ${passwordVariable}`),
     )
     .hook("preAction", (_command, action) => setTlsVariables(action.opts()));
   return command;

@@ -119,7 +119,7 @@ export class HeldRun implements AsyncDisposable {
       if (parentPath(node) !== path || isShared && readLock.test(node)) continue;
       // The inherited lock may belong to another ensemble.
       if (await zk.exists(node) === null) continue;
-      const reason = `the command that started this one holds ${path}, so it would wait for itself`;
+      const reason = `a parent command already holds ${path}, so waiting for it would deadlock`;
       throw new CliError(ExitCode.zoonFailed, reason);
     }
   }

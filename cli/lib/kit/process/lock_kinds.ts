@@ -27,7 +27,7 @@ export async function refuseMixedLockKinds(
   if (!(await listChildrenWithRetry(zk, parent, lock)).some((name) => other.children.test(name))) return;
   throw new CliError(
     ExitCode.zoonFailed,
-    `${path} is in use by ${other.name}, which would not wait for this command: choose another path`,
+    `${path} is in use by ${other.name}, which this lock would not block: choose another path`,
   );
 }
 

@@ -8,7 +8,7 @@ import { writeErr } from "../output.ts";
 export async function failIfUnfinished(work: Promise<void>): Promise<void> {
   const fail = () => {
     writeErr(
-      "zoon: this is a bug in zoon: the command ended before it had finished. Check what it has done\n",
+      "zoon: this is a bug in zoon: the process exited before the command had finished. Check what it has done\n",
     );
     process.exitCode = ExitCode.failed;
   };

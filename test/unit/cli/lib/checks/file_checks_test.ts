@@ -105,7 +105,7 @@ test("a port without TLS beside a protected one is reported", () => {
     "ssl.keyStore.location=/server.pem",
     "ssl.trustStore.location=/ca.pem",
   ];
-  expect(examine(secure).seen).toContain("clients need no certificate at port 2181");
+  expect(examine(secure).seen).toContain("clients need no certificate on port 2181");
   expect(examine([]).seen).not.toContain("certificate");
 });
 
@@ -130,7 +130,7 @@ test("the id of another machine is reported", async () => {
   expect(seen.filter((text) => text.includes("this is server"))).toEqual([]);
   await look("127.0.0.2");
   expect(seen).toContain(
-    "this is server 1, but the address of server.2 is this machine's: two servers may share one id",
+    "this is server 1, but this machine has the address of server.2: two servers may have the same id",
   );
 });
 

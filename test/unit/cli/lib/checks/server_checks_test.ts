@@ -139,7 +139,7 @@ describe("one server", () => {
           ["digest_mismatches_count", "3"],
         ]),
       },
-      "it needs the data of a leader (its disk is empty)",
+      "it needs to copy a leader's data (its disk is empty)",
     ],
     ["refuses words", { refused: ["cons", "hash"] }, "is not allowed to answer cons, hash"],
     ["has a slow disk", figures("avg_fsynctime", "25.5"), "an fsync takes 25.5 ms"],
@@ -155,15 +155,15 @@ describe("one server", () => {
     ],
     ["has another tree", figures("digest_mismatches_count", "3"), "differed from the leader's at 3 txns"],
     ["is overloaded", figures("outstanding_requests", "900"), "900 requests are waiting"],
-    ["has a greedy client", many(55), "10.0.0.9 has 55 connections, and 60 are allowed"],
+    ["has a greedy client", many(55), "10.0.0.9 has 55 connections; the limit per address is 60"],
     ["refused clients", figures("connection_rejected", "7"), "7 connections were refused since its start"],
     [
       "sends large replies",
       figures("max_client_response_size", "900000"),
-      "a reply took 900 KB, and clients accept 1.0 MB",
+      "the largest reply was 900 KB; clients accept at most 1.0 MB",
     ],
     ["refused requests", figures("large_requests_rejected", "2"), "2 requests were refused as too large"],
-    ["cuts timeouts", many(6, 40000), "6 of 6 clients have the session timeout 40000 ms"],
+    ["cuts timeouts", many(6, 40000), "6 of 6 clients have a session timeout of 40000 ms"],
     ["has a foreign id", { conf: new Map([["serverId", "9"]]) }, "its id is 9, which is not on its own list"],
   ];
   test.each(cases)("that %s", (_name, more, expected) => {
@@ -204,7 +204,9 @@ describe("several servers", () => {
   });
 
   test("of which two lead", () => {
-    expect(seen(well(1), well(2, { figures: well(1).figures }))[0]).toContain("several servers lead");
+    expect(seen(well(1), well(2, { figures: well(1).figures }))[0]).toContain(
+      "there is more than one leader",
+    );
   });
 });
 

@@ -87,7 +87,7 @@ describe("TLS of commands", () => {
   test("is refused with the file's name if that cannot be used", () => {
     expect(() => loadTlsOptions({ ZOON_CA: "/none.pem" })).toThrow(CliError);
     expect(() => loadTlsOptions({ ZOON_CERT: store("ca.pem") })).toThrow(
-      "ca.pem has no private key: name it with --key",
+      "ca.pem has no private key: pass the key file with --key",
     );
     expect(() => loadTlsOptions({ ZOON_CERT: store("encrypted.pem"), ZOON_KEY_PASSWORD: "wrong" })).toThrow(
       "encrypted.pem cannot be used: the password of its key is wrong or missing",

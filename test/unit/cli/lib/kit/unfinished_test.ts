@@ -11,7 +11,7 @@ function runUntilEnd(work: string) {
 test("a command that never finishes says so, and does not exit with 0", () => {
   expect(runUntilEnd("new Promise(() => {})")).toEqual([
     1,
-    expect.stringContaining("before it had finished"),
+    expect.stringContaining("before the command had finished"),
   ]);
   expect(runUntilEnd("Bun.sleep(1)")).toEqual([0, ""]);
 });

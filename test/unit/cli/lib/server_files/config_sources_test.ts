@@ -64,7 +64,7 @@ describe("the flags of zoon server", () => {
   test("recognize a command of zkServer.sh", () => {
     for (const word of ["start", "status"]) {
       expect(() => collectConfigSources(word, defaults)).toThrow(
-        `"${word}" is a command of zkServer.sh: here "zoon server`,
+        `"${word}" is a zkServer.sh command. With Zoon, "zoon server`,
       );
     }
   });

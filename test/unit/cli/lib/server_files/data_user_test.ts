@@ -40,7 +40,7 @@ test.each([
   const proc = procWith(words[0], { cmdline: `java\0${words.join("\0")}\0` });
   symlinkSync(dataDir, join(proc, "4711", "cwd"));
   expect(findProcessUsingData(storage, proc)).toBe(
-    "process 4711 is an Apache ZooKeeper server of this directory",
+    "process 4711 is an Apache ZooKeeper server that uses this directory",
   );
   expect(findProcessUsingData(findStorage(scratch + "-2"), proc)).toBeUndefined();
 });

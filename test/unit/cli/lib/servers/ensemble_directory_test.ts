@@ -45,7 +45,7 @@ describe("readLayout()", () => {
     mkdirSync(directory);
     writeFileSync(join(directory, "thesis.tex"), "");
     expect(() => readLayout(directory)).toThrow(
-      `${directory} is not the directory of an ensemble, and is not empty (thesis.tex): choose another --data-dir`,
+      `${directory} is not an ensemble directory, and is not empty (thesis.tex): choose another --data-dir`,
     );
     expect(() => readLayout(join(directory, "thesis.tex"))).toThrow("it is not a directory");
     for (

@@ -25,7 +25,7 @@ test("the error for a port that the configuration names twice blames no process"
       () => undefined,
     );
   expect(twice("secureClientPort=40000\nssl.keyStore.location=/k\nssl.clientAuth=none\n")).toBe(
-    "cannot listen on 0.0.0.0:40000 for clients with TLS: clientPort and secureClientPort are the same port; " +
+    "cannot listen on 0.0.0.0:40000 for TLS clients: clientPort and secureClientPort are the same port; " +
       "choose another secureClientPort",
   );
   expect(twice("initLimit=5\nsyncLimit=2\nserver.1=a:2888:40000\nserver.2=b:1:2\n")).toContain(

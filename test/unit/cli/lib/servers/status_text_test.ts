@@ -143,7 +143,7 @@ describe("statusText()", () => {
     const shown = text([serving("a:1", "leader", null), serving("b:1", "follower")]);
     expect(shown).toContain("\na:1 leads.\n");
     expect(shown).toEndWith(
-      "Add mntr to the 4lw.commands.whitelist of a:1 to see faults of disks, ports and the tree.\n",
+      "Add mntr to the 4lw.commands.whitelist of a:1 to see disk, port and data tree problems.\n",
     );
   });
 
@@ -158,7 +158,7 @@ describe("statusText()", () => {
 
   test("warns about several leaders, and about a standalone server among others", () => {
     expect(text([serving("a:1", "leader"), serving("b:1", "leader")])).toContain(
-      "a:1 and b:1 all say that they lead: ",
+      "a:1 and b:1 each claim to be the leader: ",
     );
     expect(text([serving("a:1", "standalone"), serving("b:1", "follower")])).toContain(
       "a:1 is standalone: it is not in an ensemble with the others.",

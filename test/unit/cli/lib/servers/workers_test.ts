@@ -39,7 +39,7 @@ describe("--workers", () => {
       serverId: 1,
     });
     expect(refusal("2", config)).toContain("localSessionsEnabled=true");
-    expect(refusal("2", load({ cfg: "dataDir=/d" }).config)).toContain("needs a port for clients");
+    expect(refusal("2", load({ cfg: "dataDir=/d" }).config)).toContain("needs a client port");
     const tls = "secureClientPort=2281\nssl.keyStore.location=/k\nssl.trustStore.location=/t";
     expect(
       readWorkers({ ...flags, workers: "2" }, load({ cfg: `dataDir=/d\n${tls}` }).config, "linux")?.count,

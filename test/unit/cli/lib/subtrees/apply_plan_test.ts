@@ -146,7 +146,7 @@ describe("with new data and a new ACL", () => {
         "locked  /app\nlocked  /app/a\nlocked  /app/z\n" +
           "extra ACL entries  /app/b\nextra ACL entries  /app/dir\n" +
           "3 znodes may be locked: a temporary ACL denies access to users of both the old and the new ACL\n" +
-          "2 znodes may have extra ACL entries, which let this client continue\n" +
+          "2 znodes may have extra ACL entries, added to give this client temporary access\n" +
           "The last transaction may or may not have been written. Run the import again to complete it. " +
           "Doing so also repairs these ACLs, provided that the command runs with the same login. " +
           "If a new ACL denies access on the next run, add a second --auth that the ACL allows\n",

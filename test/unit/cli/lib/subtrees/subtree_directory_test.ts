@@ -91,7 +91,7 @@ test("an export deletes no hidden file", async () => {
   expect(list(conf)).toEqual(["module", "module/.git"]);
 });
 
-test.each([["zknode.data", "the data of its parent"], ["x".repeat(300), "too long"]])(
+test.each([["zknode.data", "the parent's data"], ["x".repeat(300), "too long"]])(
   "a name that cannot be a file is refused, and nothing is written (%#)",
   async (name, reason) => {
     const { conf } = makePlaces();
