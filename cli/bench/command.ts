@@ -82,7 +82,7 @@ Manual: zoon help guide bench`;
 function defineCompare() {
   return new CommandWithHints("compare")
     .description("Report whether two saved runs differ.")
-    .argument("<before>", "the base, A")
+    .argument("<before>", "the baseline run (A)")
     .argument("<after>", "the run to evaluate (B)")
     .addOption(slowerOption())
     .addOption(jsonOption())

@@ -148,10 +148,10 @@ export class Faults {
       throw wrongUsage(`${flag} needs ${node}, which the bench's own ensemble does not have: ${remedy}`);
     }
     const needed = this.#dataDir === undefined
-      ? `the local ensemble of ${hosts}, and cannot find one`
+      ? `a local ensemble at ${hosts}, but none was found`
       : `a running "zoon ensemble" with ${node} in ${this.#dataDir}`;
     throw failure(
-      `${flag} needs ${needed}. Locate it with --data-dir, start one with --servers 3, or use --fault run:… for other servers`,
+      `${flag} needs ${needed}. Name its directory with --data-dir, start one with --servers 3, or use --fault run:… for other servers`,
     );
   }
 

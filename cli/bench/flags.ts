@@ -55,7 +55,7 @@ export function createListParser<T>(read: (text: string) => T): (text: string) =
     const typed = text.split(",").map((each) => each.trim());
     if (typed.length > 1 && typed.some((each) => /^0\d/.test(each))) {
       throw new InvalidArgumentError(
-        "Commas separate the values of a list, and no value begins with 0. Write one number without commas.",
+        "Commas separate list values, which cannot have leading zeros. Write a single number without commas.",
       );
     }
     return Object.defineProperty(typed.map((each) => read(each)), "typed", { value: typed });
@@ -130,7 +130,7 @@ export function parseGoalFlag(text: string, earlier: readonly Condition[] = []):
     const subject = subjects.find((known) => known === name);
     if (!(Number(digits) > 0) || subject === undefined) {
       throw new InvalidArgumentError(
-        "Expected a limit such as 'p99<5ms' or 'set:max<1s', in quotes. It may limit any percentile, max, mean or deviation.",
+        "Expected a limit such as 'p99<5ms' or 'set:max<1s', in quotes. You can limit any percentile, max, mean or deviation.",
       );
     }
     const figure = word as "max" | undefined ?? (percentile === "999" ? 99.9 : Number(percentile));

@@ -35,7 +35,7 @@ export const htmlOption = () =>
 export const slowerOption = () =>
   new Option(
     "--fail-if-slower <percent>",
-    "exit with 1 if a variant is this much slower than the first, such as 10%; with 3 if the result is inconclusive",
+    "exit with code 1 if a variant is this much slower than the first (such as 10%), or 3 if inconclusive",
   )
     .argParser(parsePercentFlag);
 
@@ -59,7 +59,7 @@ export function defineFlags() {
     )
     .option(
       "--rounds <n>",
-      "runs of each load (default: 1; to compare values, up to 10 within --duration; with --against, 3 to 30)",
+      "times to run each load (default: 1; up to 10 within --duration for a list; 3 to 30 with --against)",
       createWholeNumberParser(1, 1000),
     )
     .addOption(slowerOption())
@@ -69,7 +69,7 @@ export function defineFlags() {
       parseFaultFlag,
     )
     .option("--kill-leader", "kill the leader halfway through the run")
-    .optionsGroup("Local servers (a list such as 3,5 compares its values):")
+    .optionsGroup("Local servers (to compare values, give a list such as 3,5):")
     .addOption(serversOption())
     .option(
       "--observers <n>",
@@ -90,9 +90,9 @@ export function defineFlags() {
     )
     .option(
       "--data-dir <dir>",
-      `where to put their files; without --servers: the directory of a running ensemble (default: ${defaultDataDir})`,
+      `directory for the servers' files or, without --servers, of a running ensemble (default: ${defaultDataDir})`,
     )
-    .optionsGroup("Load (a list such as 1,10,1k compares its values):")
+    .optionsGroup("Load (to compare values, give a list such as 1,10,1k):")
     .addOption(
       new Option(
         "--mix <parts>",
@@ -100,15 +100,19 @@ export function defineFlags() {
       ).argParser(parseMixFlag)
         .conflicts("readRatio"),
     )
-    .option("--read-ratio <part>", "only get and set, with this share of gets, from 0 to 1", parseFraction)
+    .option(
+      "--read-ratio <part>",
+      "run only gets and sets, with this fraction of gets (0 to 1)",
+      parseFraction,
+    )
     .option(
       "--value-size <bytes>",
-      "size of the data, fixed or a range (default: 100)",
+      "znode data size, or a range of sizes (default: 100)",
       createListParser(parseSizeRange),
     )
     .option(
       "--keys <n>",
-      "znodes to read and set (default: 1000)",
+      "number of znodes to read and write (default: 1000)",
       createListParser(createCountParser(keyCountMax)),
     )
     .addOption(
@@ -118,17 +122,17 @@ export function defineFlags() {
     )
     .option(
       "--depth <n>",
-      "levels of directories above these znodes (default: 1)",
+      "levels of parent znodes above the keys (default: 1)",
       createWholeNumberParser(1, 50),
     )
     .option(
       "--connections <n>",
-      "sessions, spread over the servers (default: 50)",
+      "total sessions across all servers (default: 50)",
       createListParser(createCountParser(connectionsMax)),
     )
     .option(
       "--in-flight <n>",
-      "requests in flight per connection (default: 1; with --goal as needed)",
+      "requests in flight per connection (default: 1; automatic with --goal)",
       createListParser(createCountParser(10_000)),
     )
     .option(
@@ -142,14 +146,16 @@ export function defineFlags() {
       parseDurationFlag,
     )
     .addOption(
-      new Option("--ops <n>", "measure this number of requests instead").argParser(createCountParser(1e12))
+      new Option("--ops <n>", "measure this many requests, not a fixed time").argParser(
+        createCountParser(1e12),
+      )
         .conflicts(
           "duration",
         ),
     )
     .option(
       "--warmup <time>",
-      "how long to run the load before measuring (default: 1s; 500ms in a search)",
+      "how long to run the load before measuring (default: 1s; 500ms in a --goal search)",
       parseDurationFlag,
     )
     .option("--workers <n>", "processes that generate the load (default: 1)", createWholeNumberParser(1, 64))
@@ -161,7 +167,7 @@ export function defineFlags() {
     )
     .optionsGroup("Output:")
     .addOption(jsonOption())
-    .option("--csv", "print a line for each operation")
+    .option("--csv", "print one CSV row per operation")
     .addOption(markdownOption())
     .addOption(htmlOption())
     .option("--ticks", "print a JSON object each second on stdout; a text report then goes to stderr");

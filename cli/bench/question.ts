@@ -193,7 +193,7 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   };
   for (const [flag, value] of Object.entries(forOwn)) {
     if (value === undefined || flags.servers !== undefined) continue;
-    throw wrongUsage(`${flag} is for servers that the bench starts itself: use it with --servers 3`);
+    throw wrongUsage(`${flag} applies only to servers that the bench starts: use it with --servers 3`);
   }
   if (flags.dataDir !== undefined && flags.server !== undefined && faultFlags.length === 0) {
     throw wrongUsage(

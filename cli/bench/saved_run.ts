@@ -135,7 +135,7 @@ export function readSavedRun(file: string): SavedRun {
   if (data.series !== undefined) {
     throw refuse(`it has several loads, which differ in ${data.series.flag}. Save one of them`);
   }
-  if (data.clusters.length > 1) throw refuse("it is a comparison itself, made with --against");
+  if (data.clusters.length > 1) throw refuse("it is already a comparison, made with --against");
   return data.stopped === undefined ? markStoppedRuns(data) : data;
 }
 

@@ -4,14 +4,14 @@ import { collect, createWholeNumberParser } from "../lib/kit/flags.ts";
 import { runningDataDirHelp } from "../lib/servers/node_actions.ts";
 
 const more = `
-It prints the address of a page and serves it until Ctrl-C. The page loads nothing from other sites. The console sends requests to
+Prints the console's URL and serves the page until Ctrl-C. The page loads nothing from other sites. The console sends requests to
 the servers only while a page is open.
 
-It listens on 127.0.0.1 and is read-only. With --write the page can create, edit and delete znodes, and kill, pause, cut off
+By default it listens on 127.0.0.1 and is read-only. With --write the page can create, edit and delete znodes, and kill, pause, cut off
 and start the servers of a local ensemble.
 
-Any other address needs --login or --password-file. With --login ZNODE, people sign in as a ZooKeeper user (scheme digest). Those who
-may read ZNODE get in, and see and change what the ACLs allow them. Passwords then cross the network, so add --https (see zoon certificates).
+Any other address needs --login or --password-file. With --login ZNODE, people sign in as a ZooKeeper user (scheme digest). Users who
+can read ZNODE are admitted, and ACLs limit what they can see and change. Passwords then cross the network, so add --https (see zoon certificates).
 
 ${serversHelp}
 
@@ -26,17 +26,17 @@ Examples:
 export function defineConsoleCommand() {
   return createClientCommand("console")
     .description("Show znodes, servers and locks in the browser.")
-    .option("--port <port>", "port of the page; 0 for a free one", createWholeNumberParser(0, 65535), 0)
+    .option("--port <port>", "port to listen on; 0 picks a free port", createWholeNumberParser(0, 65535), 0)
     .option("--host <address>", "address to listen on", "127.0.0.1")
     .option("--host-name <name>", "another host name that browsers may use; may be repeated", collect)
     .option("--https <file>", "serve the page over HTTPS, with the key and certificate in this file")
-    .option("--password-file <file>", "ask for the password in this file")
-    .option("--login <znode>", "ask for a ZooKeeper user who may read this znode; its ACLs apply")
+    .option("--password-file <file>", "require the password stored in this file")
+    .option("--login <znode>", "require login as a ZooKeeper user who can read this znode; ACLs apply")
     .option("--write", "let the page change znodes and local servers")
     .option("--data-dir <dir>", runningDataDirHelp)
     .option(
       "--log-dir <dir>",
-      "data directory of a local server, or its zoo.cfg, to show who changed a znode",
+      "a local server's data directory or zoo.cfg, used to show who changed a znode",
     )
     .addOption(new Option("--socket <path>").hideHelp())
     .addOption(new Option("--words <path>").hideHelp())

@@ -191,7 +191,7 @@ function describeConnection({ state, server }: ConnectionView): string {
     case "connected":
       return `has reconnected to ${server}`;
     case "disconnected":
-      return `has lost ${server ?? "its server"} and is trying the others`;
+      return `has lost ${server ?? "its server"} and is trying the other servers`;
   }
   return `has a session that is ${state}`;
 }

@@ -50,7 +50,9 @@ export function checkAccessAndReadPassword(flags: ConsoleFlags): string | null {
   }
   if (passwordFile !== undefined) return readPassword(passwordFile);
   if (login !== undefined || isLoopback(host)) return null;
-  throw wrongUsage(`--host ${host}: others can reach this address, so --login or --password-file is needed`);
+  throw wrongUsage(
+    `--host ${host}: other machines can reach this address, so --login or --password-file is needed`,
+  );
 }
 
 function readPassword(file: string): string {

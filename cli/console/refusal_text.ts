@@ -39,9 +39,7 @@ export async function describeRefusalForPage(
     return "Somebody else changed the znode since you read it. Nothing was written.";
   }
   if (code === ErrorCode.noAuth) {
-    const way = user === null
-      ? "start the console with --auth digest:user:password"
-      : "log in as somebody else";
+    const way = user === null ? "start the console with --auth digest:user:password" : "log in as that user";
     return `No permission to ${
       describeForbiddenAction(op, path)
     }. If another user has that permission, ${way}.`;

@@ -36,7 +36,7 @@ export async function openSites({ login: path }: ConsoleFlags, options: SiteOpti
     throw new CliError(
       error.exitCode,
       "With --login each user has their own permissions, so the console does not present its certificate to the servers. " +
-        `If they demand one, name a port with ssl.clientAuth=want, or use --password-file. ${error.message}`,
+        `If the servers require a certificate, connect to a port with ssl.clientAuth=want, or use --password-file. ${error.message}`,
     );
   });
   try {

@@ -59,12 +59,14 @@ class EnsembleCommandLine extends Command {
         `${getProgramName()} ensemble stop ${rest}`,
         `${getProgramName()} ensemble start ${ids}`,
       ];
-      this.error(`error: there is no restart; use two commands: ${stop} && ${start}`);
+      this.error(`error: there is no restart command; use stop and start: ${stop} && ${start}`);
     }
     const unknown = parsed.operands.find((each) => !/^[0-9]/.test(each));
     if (unknown !== undefined && !names.includes(unknown)) {
       const near = findClosestWord(unknown, names);
-      const hint = near === null ? "To run it with an ensemble, put -- before it" : `Did you mean ${near}?`;
+      const hint = near === null
+        ? "To run a program against an ensemble, put -- before it"
+        : `Did you mean ${near}?`;
       this.error(`error: unknown command '${unknown}'\n(${hint})`);
     }
     return parsed;
@@ -85,16 +87,16 @@ export function defineEnsembleCommand() {
       "number of non-voting servers (default: 0)",
       createWholeNumberParser(0, observersMax),
     )
-    .option("--base-port <port>", "first port for clients; 0 picks free ports (default: 2181)", parseBasePort)
+    .option("--base-port <port>", "first client port; 0 picks free ports (default: 2181)", parseBasePort)
     .option("--data-dir <dir>", `directory of the ensemble (default: ${defaultDataDir})`)
-    .option("--fresh", "delete the ensemble in the directory, with its data, and make a new one")
+    .option("--fresh", "delete the existing ensemble and its data, and create a new one")
     .option(
       "--tls",
-      "make certificates, accept clients with and without TLS, and use TLS between the servers",
+      "generate certificates, accept clients with and without TLS, and use TLS between the servers",
     )
     .option("--tick-time <ms>", "unit of all timeouts (default: 500)", createMillisecondsParser(600_000))
-    .option("--set <key=value>", "any key of zoo.cfg, for all servers; may be repeated", collect)
-    .option("--json", "print one JSON object per line for each event")
+    .option("--set <key=value>", "set a zoo.cfg key on all servers; may be repeated", collect)
+    .option("--json", "print each event as one line of JSON")
     .option("--exit-with-parent", "stop when the parent process ends")
     .addOption(new Option("--exit-with-stdin").hideHelp())
     .addOption(new Option("--temporary").hideHelp())
@@ -130,7 +132,7 @@ function defineNodeCommand(action: NodeAction) {
   const state = undoneStates[action];
   const command = defineControlCommand(action, about, `${action} ${example}`).argument(
     (state === undefined ? "<id...>" : "[id...]") as "[id...]",
-    `ids of servers, or the word leader${state === undefined ? "" : ` (default: all that are ${state})`}`,
+    `server ids, or "leader"${state === undefined ? "" : ` (default: all that are ${state})`}`,
   );
   if (action === "slow") {
     command.option("--delay <time>", delayHelp, createMillisecondsParser(fsyncDelayMs.max));

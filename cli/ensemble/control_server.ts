@@ -58,7 +58,7 @@ async function serveConnection(
   const reply: ControlReply = request === undefined
     ? {
       kind: "refused",
-      message: "the ensemble runs under another version of zoon, which does not know this command",
+      message: "the ensemble was started by another version of zoon, which does not support this command",
     }
     : await handle(request);
   socket.end(`${JSON.stringify(reply)}\n`);

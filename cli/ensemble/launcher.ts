@@ -309,7 +309,7 @@ function explainWhyNotPossible(
   switch (action) {
     case "start":
       return isPaused
-        ? `node ${id} is paused: use resume to continue it`
+        ? `node ${id} is paused: use resume to unpause it`
         : `node ${id} is already running (${state}, process ${pid})`;
     case "pause":
       return isPaused ? `node ${id} is already paused` : undefined;

@@ -79,7 +79,7 @@ export function describeBusyPorts(
     const owner = ownerOf(port);
     return owner === undefined ? [] : findNodeByPid(owner.pid)?.directory ?? [];
   }));
-  if (busy.length > namedMax) lines.push(`and so are ${busy.length - namedMax} others`);
+  if (busy.length > namedMax) lines.push(`and ${busy.length - namedMax} more ports are in use`);
   for (const directory of ensembles) {
     lines.push(`Stop that ensemble: ${zoon} ensemble down${formatDataDirFlag(directory)}`);
   }

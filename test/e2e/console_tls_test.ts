@@ -86,7 +86,7 @@ test("people who log in do not get the rights of the console's own certificate",
   server = await start("need");
   const refused = startZoon(["console", ...flags, "--login", "/staff"]);
   expect((await refused.ended).code).toBe(1);
-  expect(refused.err).toContain("name a port with ssl.clientAuth=want");
+  expect(refused.err).toContain("connect to a port with ssl.clientAuth=want");
   await server.stop();
 });
 

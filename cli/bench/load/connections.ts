@@ -20,7 +20,7 @@ const otherFilesMax = 50;
 /** @returns Why one process cannot open this number of connections; null if it can. */
 export function findOpenFilesProblem(connections: number, openFilesMax: number): string | null {
   if (openFilesMax <= 0 || connections + otherFilesMax <= openFilesMax) return null;
-  return `${connections} connections in one process exceed the ${openFilesMax} files it may open (ulimit -n)`;
+  return `${connections} connections in one process exceed the ${openFilesMax} open files allowed (ulimit -n)`;
 }
 
 /** The connections of a load, which are opened, kept alive and closed together. */

@@ -72,7 +72,7 @@ export function parseMix(text: string): readonly MixPart[] | string {
     const operation = operationNames.find((each) => each === name);
     if (operation === undefined) return `"${name}" is not one of ${operationNames.join(", ")}.`;
     const weight = /^\d{1,9}(\.\d{1,6})?$/.test(weightText) ? Number(weightText) : -1;
-    if (weight < 0) return `The weight of ${operation} is "${weightText}", and must be a number.`;
+    if (weight < 0) return `The weight of ${operation} must be a number, not "${weightText}".`;
     if (weights.has(operation)) return `${operation} is named twice.`;
     if (weight > 0) weights.set(operation, weight);
   }
@@ -80,11 +80,11 @@ export function parseMix(text: string): readonly MixPart[] | string {
     .map((operation) => ({ operation, weight: weights.get(operation)! }));
   if (mix.length === 0) return "No operation has a weight above 0.";
   const lone = mix.find(({ operation }) => mustRunAlone(operation));
-  if (lone !== undefined && mix.length > 1) return `${lone.operation} cannot be mixed with others.`;
+  if (lone !== undefined && mix.length > 1) return `${lone.operation} cannot be mixed with other operations.`;
   return mix;
 }
 
-/** @returns True if the operation cannot be mixed with others. */
+/** @returns True if the operation cannot be mixed with other operations. */
 export function mustRunAlone(operation: OperationName): boolean {
   return loneOperations.some((lone) => lone === operation);
 }

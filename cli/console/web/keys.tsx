@@ -2,12 +2,12 @@ import { useEffect, useRef } from "preact/hooks";
 
 const keys: readonly (readonly [keys: string, does: string])[] = [
   ["↑ ↓ Page Up, Home, …", "select another znode"],
-  ["→ ←", "open and close it, or go to its parent"],
-  ["Enter", "open or close it"],
+  ["→ ←", "expand or collapse the znode, or go to its parent"],
+  ["Enter", "expand or collapse the znode"],
   ["a letter, or more", "go to the next name that starts with these letters"],
-  ["Space", "mark it (needs --write)"],
+  ["Space", "mark the znode (needs --write)"],
   ["/", "go to the search field"],
-  ["Ctrl+Enter", "in a form: show what will happen, then do it"],
+  ["Ctrl+Enter", "in a form: preview the change, then apply it"],
   ["Esc", "go back one step"],
   ["?", "show this list"],
 ];

@@ -37,7 +37,7 @@ export function describeSession(
   const life = expiresInMs !== null
     ? client === null
       ? `expires in ${formatDuration(expiresInMs)}`
-      : `would expire in ${formatDuration(expiresInMs)} of silence`
+      : `expires in ${formatDuration(expiresInMs)} if the client stays silent`
     : timeoutMs !== null
     ? `expires after ${formatDuration(timeoutMs)} of silence`
     : "";

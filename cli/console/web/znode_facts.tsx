@@ -77,7 +77,7 @@ function describeKind(kind: ZnodeDetails["kind"], ttlMs: number | null): string 
     case "persistent":
       return "persistent";
     case "ephemeral":
-      return "ephemeral: it ends with its session";
+      return "ephemeral: deleted when its session ends";
     case "container":
       return "container: deleted some time after its last child is deleted";
     case "ttl":

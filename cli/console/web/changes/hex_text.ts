@@ -14,7 +14,7 @@ export function parseHex(text: string): Uint8Array<ArrayBuffer> {
   const digits = text.replace(/\s+/g, "");
   const wrong = /[^\da-f]/i.exec(digits);
   if (wrong !== null) throw new Error(`“${wrong[0]}” is not a hexadecimal digit`);
-  if (digits.length % 2 !== 0) throw new Error("one digit is missing: each byte has two");
+  if (digits.length % 2 !== 0) throw new Error("one digit is missing: each byte needs two hex digits");
   return Uint8Array.from(
     { length: digits.length / 2 },
     (_, i) => parseInt(digits.slice(2 * i, 2 * i + 2), 16),

@@ -80,7 +80,7 @@ export function CopyForm({ change: { op, path }, onDone, onRefused }: FormProps<
   return (
     <Steps
       form={form}
-      title={`${verb} it and its subtree`}
+      title={`${verb} this znode and its subtree`}
       ready={isReady ? { request: { op, path, to }, verb, then: to } : null}
       review={
         <>

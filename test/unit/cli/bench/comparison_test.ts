@@ -339,7 +339,7 @@ describe("saved runs", () => {
       const [content, reason] of [
         ["operation  ops/s", "it is not JSON"],
         [{ ...today, results: [{}] }, "results.0.measuredMs is missing or wrong"],
-        [{ ...today, clusters: [...clusters, ...clusters] }, "it is a comparison itself"],
+        [{ ...today, clusters: [...clusters, ...clusters] }, "it is already a comparison"],
         [{ ...today, series: { flag: "keys" } }, "it has several loads, which differ in keys"],
       ] as const
     ) expect(() => readSavedRun(fileOf(content))).toThrow(reason);

@@ -26,10 +26,10 @@ describe("--mix", () => {
 
   test("says what is wrong with anything else", () => {
     expect(parseMix("get=10,put=1")).toStartWith('"put" is not one of get, exists');
-    expect(parseMix("get=x")).toContain('The weight of get is "x"');
+    expect(parseMix("get=x")).toContain('The weight of get must be a number, not "x"');
     expect(parseMix("get,get")).toBe("get is named twice.");
     expect(parseMix("get=0")).toBe("No operation has a weight above 0.");
-    expect(parseMix("get,watch")).toBe("watch cannot be mixed with others.");
+    expect(parseMix("get,watch")).toBe("watch cannot be mixed with other operations.");
   });
 
   test("--read-ratio leaves out operations with a share of 0", () => {
@@ -84,9 +84,9 @@ describe("values of flags", () => {
 
   test("a list refuses a part with a leading zero, and gets a remark if it looks like one number", () => {
     expect(() => createListParser(createCountParser(1e6))("4,070")).toThrow(
-      "Write one number without commas",
+      "Write a single number without commas",
     );
-    expect(() => parseVaryFlag("snapCount=100,000")).toThrow("Write one number without commas");
+    expect(() => parseVaryFlag("snapCount=100,000")).toThrow("Write a single number without commas");
     const remarksOn = (text: string) =>
       readQuestion({ rate: createListParser(createCountParser(1e6))(text) }).remarks;
     expect(remarksOn("4,500")).toEqual(["--rate 4,500 is a list of 4 and 500. For one value, write 4500."]);

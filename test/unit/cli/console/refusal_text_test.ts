@@ -22,7 +22,7 @@ test("a refusal is explained as in the shell, with remedies for the page", async
     "Cannot create /app/a: its parent /app does not exist.",
   );
   expect(await textOf(ErrorCode.noAuth, "getData")).toContain("start the console with --auth");
-  expect(await textOf(ErrorCode.noAuth, "getData", "ann")).toContain("log in as somebody else");
+  expect(await textOf(ErrorCode.noAuth, "getData", "ann")).toContain("log in as that user");
 });
 
 test("of a transaction, the operation that failed is explained", async () => {

@@ -211,7 +211,7 @@ describe("commands", () => {
     ]);
     expect(await ensemble.order("pause", "3")).toEqual(["not done: node 3 is already paused"]);
     expect(await ensemble.order("start", "3")).toEqual([
-      "not done: node 3 is paused: use resume to continue it",
+      "not done: node 3 is paused: use resume to unpause it",
     ]);
     expect(await ensemble.order("kill", "3", "4")).toEqual([
       "refused: there is no node 4: the nodes are 1, 2, 3",

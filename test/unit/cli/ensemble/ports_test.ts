@@ -84,7 +84,7 @@ describe("busyPortsText()", () => {
       "port 2181 (node 1, clients) is used by process 999999999 (java)\n" +
         "port 2182 (node 2, clients) is used by another process, or this user is not allowed to open it\n" +
         "port 2183 (node 3, clients) is used by another process, or this user is not allowed to open it\n" +
-        "and so are 2 others\n" +
+        "and 2 more ports are in use\n" +
         "Stop the processes that use them\n" +
         "or use other ports: zoon ensemble --base-port 3181",
     );
