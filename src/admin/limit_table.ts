@@ -51,7 +51,7 @@ export const limitTable = {
     unit: "bytes",
     warningPart: 0.8,
     effect: "large reads by ClickHouse fail",
-    advice: `run fewer queries of system.zookeeper at once, ${moreMemory}`,
+    advice: `run fewer system.zookeeper queries at once, ${moreMemory}`,
   },
 } as const satisfies Record<string, LimitRow>;
 

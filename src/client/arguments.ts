@@ -150,8 +150,8 @@ const isTls: Check = (value) =>
     passphrase: isText,
     serverName: isText,
   }, {
-    caFile: "ca, with the file's text",
-    certFile: "cert, with the file's text",
+    caFile: "ca, with the file's contents",
+    certFile: "cert, with the file's contents",
     servername: "serverName",
   });
 
@@ -266,7 +266,7 @@ export function findWaitOptionsProblem(options: unknown): string | null {
     return `signal must be an AbortSignal, not ${describeValue(signal)}: pass the controller's signal`;
   }
   if (timeoutMs === undefined || (typeof timeoutMs === "number" && !Number.isNaN(timeoutMs))) return null;
-  return `timeoutMs must be a number of ms, not ${describeValue(timeoutMs)}`;
+  return `timeoutMs must be a number of milliseconds, not ${describeValue(timeoutMs)}`;
 }
 
 /** @param what Name of the argument in the message, such as "a mode". */

@@ -119,7 +119,7 @@ export class ClientSession {
     if (death !== null) return Promise.reject(death);
     return new Promise((resolve, reject) => {
       const timer = timeoutMs === Infinity ? null : this.#link.environment.clock.setTimer(timeoutMs, () => {
-        const reason = `no server served the session within ${timeoutMs} ms: ${this.connectionFailures}`;
+        const reason = `no server accepted the session within ${timeoutMs} ms: ${this.connectionFailures}`;
         settle(new ConnectionLossError(false, { op: "connect", path: null, reason }));
       });
       const settle = (error: ZkError | null) => {

@@ -77,7 +77,7 @@ function refuseRepeatedChroot(text: string): void {
     host !== "" && !host.includes("/") && (host !== parts[index] || /:\d+$/.test(host));
   if (!hosts.every(isServer)) {
     if (!parts.slice(1).every((part) => /^[^/]+:\d+\//.test(part))) return;
-    throw refuse(text, "a client has one chroot, after the last server, but this string has different ones");
+    throw refuse(text, "it has several different chroots; write only one, after the last server");
   }
   throw refuse(text, `write the chroot once, after the last server: ${hosts.join(",")}${chroot}`);
 }
@@ -87,7 +87,7 @@ function parseServer(text: string, part: string): ServerAddress {
   if (separator !== undefined) {
     throw refuse(
       text,
-      `servers must be separated by commas, not by ${separator.trim() === "" ? "blanks" : `"${separator}"`}`,
+      `servers must be separated by commas, not by ${separator.trim() === "" ? "spaces" : `"${separator}"`}`,
     );
   }
   let host = part;

@@ -170,7 +170,7 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
     const reason = `a reply of ${length} bytes is larger than replyBytesMax allows`;
     // Warn here: a recipe sees only a lost connection, and would keep retrying silently.
     if (!warnedOwners.has(this.#owner)) {
-      this.#owner.environment.warn?.(`The client disconnects each time ${reason}. Raise that option`);
+      this.#owner.environment.warn?.(`The client disconnects each time ${reason}. Raise replyBytesMax`);
     }
     warnedOwners.add(this.#owner);
     this.end(reason);

@@ -247,7 +247,7 @@ export class RequestPipe {
     request.answer(code, zxid, reader, this.#watches);
     // Drop the connection, or the watches would never fire. The next connection sets them again.
     if (code === ErrorCode.throttledOp && request.kind.op === "setWatches") {
-      return "the server was too busy to set the watches again";
+      return "the server was too busy to re-register the watches";
     }
     return null;
   }

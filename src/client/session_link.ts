@@ -269,7 +269,7 @@ export class SessionLink implements SessionEffects {
         createZkError(code, {
           op: "addAuth",
           path: null,
-          reason: reason ?? `scheme ${scheme} was not tried`,
+          reason: reason ?? `the credentials for scheme ${scheme} were not verified`,
         }),
       );
     }

@@ -394,7 +394,7 @@ export class SessionMachine {
 
   /** @param writable True if the probed server accepts writes. */
   onProbed(writable: boolean, nowMs: number): void {
-    if (this.#readOnly && writable) this.moveToProbed("a read-write server is back", nowMs);
+    if (this.#readOnly && writable) this.moveToProbed("a read-write server is available again", nowMs);
   }
 
   /** Moves the session from its current server to the one that was probed last. */

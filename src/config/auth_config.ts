@@ -45,7 +45,7 @@ export function buildAuth(input: ConfigInput, sasl: SaslConfig | undefined, tls:
 /** How to enable the schemes that are off by default. */
 const schemeRemedies: Readonly<Record<string, string | undefined>> = {
   sasl: "set java.security.auth.login.config, or ",
-  x509: "set secureClientPort and its stores, or ",
+  x509: "set secureClientPort with a key store and a trust store, or ",
 };
 
 function readEnforcedSchemes(input: ConfigInput, available: readonly string[]): readonly string[] {

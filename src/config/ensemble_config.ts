@@ -34,7 +34,7 @@ export function buildEnsemble(
   }
   if (voters === 1 && standaloneEnabled) {
     if (hasObservers) {
-      refuseList(input, "observers need a quorum: add participants, or standaloneEnabled=false");
+      refuseList(input, "observers need a quorum: add participants, or set standaloneEnabled=false");
     }
     notices.push(
       makeWarning("Only one server is listed: running standalone", { server: membership.servers[0].id }),
@@ -42,7 +42,7 @@ export function buildEnsemble(
     return undefined;
   }
 
-  if (voters === 2) notices.push(makeWarning("Two servers tolerate no failure: use at least three"));
+  if (voters === 2) notices.push(makeWarning("Two servers cannot tolerate a failure: use at least three"));
   else if (voters > 2 && voters % 2 === 0) {
     notices.push(makeWarning("An even number of servers adds no fault tolerance: use an odd number"));
   }

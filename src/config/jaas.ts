@@ -109,7 +109,7 @@ function readModule(tokens: Tokens): LoginModule {
   while (!tokens.take(";")) {
     const key = tokens.expectWord("an option or ;");
     tokens.expectSymbol("=");
-    options.set(key, tokens.expectWord("a value; values with digits or signs must be in double quotes"));
+    options.set(key, tokens.expectWord("a value; values with digits or symbols must be in double quotes"));
   }
   return { module, options };
 }

@@ -36,7 +36,7 @@ export function makeMissingSectionError(input: ConfigInput, key: KnownKey, secti
   const file = input.values[jaasKey];
   const rule = file === undefined
     ? `needs users and passwords: set ${jaasKey} to the path of a JAAS file`
-    : `needs a section ${section} in ${file}, which has none`;
+    : `needs a section ${section}, which is missing from ${file}`;
   return makeKeyError(input, key, rule);
 }
 

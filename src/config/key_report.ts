@@ -72,7 +72,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   for (const entry of entries) {
     const key = findKnownKey(entry.key);
     if (entry.replaces !== undefined) {
-      notices.push(makeWarning("A key is set twice: the last line counts", {
+      notices.push(makeWarning("A key is set twice: the last value is used", {
         key: entry.key,
         line: entry.where,
         ignored: entry.replaces,
@@ -82,7 +82,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       const row = rows[key];
       if (row.isIgnored?.(entry.value)) {
         const fields = { key, value: entry.value, expected: row.expected };
-        notices.push(makeWarning("A key has a value that is ignored", fields));
+        notices.push(makeWarning("Ignoring an invalid value", fields));
       }
       const leftOut = row.listUnusedItems?.(entry.value) ?? [];
       if (leftOut.length > 0) {

@@ -204,8 +204,8 @@ function buildTlsSettings(
   if ((checksRevoked ?? byDefault) && revokedPath === undefined) {
     const key = checksRevoked ? `${prefix}crl` : "com.sun.net.ssl.checkRevocation";
     return report(
-      `has ${key}=true but no certificate revocation list: add ${prefix}crl.location=FILE. Zoon does not fetch lists from ` +
-        "the addresses in certificates, as Apache does",
+      `has ${key}=true but no certificate revocation list: add ${prefix}crl.location=FILE. Unlike Apache, Zoon does not ` +
+        "download lists from the URLs in certificates",
     );
   }
   const versionsKey = `${prefix}enabledProtocols` as const;

@@ -198,7 +198,7 @@ function readDynamicFile(
   for (const entry of entries) {
     const rule = entry.key === "version"
       ? "must not be in the dynamic file: the version is taken from the suffix of the file name"
-      : "is not a key of a dynamic file, which has server.N, group.N and weight.N";
+      : "is not allowed in a dynamic file, which takes only server.N, group.N and weight.N";
     if (!isMemberKey(entry.key)) problems.push({ ...entry, rule });
   }
   if (problems.length > 0) throw new ConfigError(problems);

@@ -56,7 +56,7 @@ export class JuteWriter {
   reserve(count: number): void {
     const needed = this.length + count;
     if (needed <= this.bytes.length) return;
-    if (needed > this.bytesMax) throw new JuteError(`more than ${this.bytesMax} bytes to write`);
+    if (needed > this.bytesMax) throw new JuteError(`the output exceeds ${this.bytesMax} bytes`);
     this.#resize(Math.max(needed, Math.min(this.bytes.length * 2, this.bytesMax)));
   }
 
@@ -87,7 +87,9 @@ export class JuteWriter {
     bytes.retain();
     this.inserts!.push({ at: this.length, bytes });
     this.bytesMax -= bytes.view.length;
-    if (this.length > this.bytesMax) throw new JuteError("too many shared bytes to write");
+    if (this.length > this.bytesMax) {
+      throw new JuteError("shared buffers make the output exceed its size limit");
+    }
   }
 
   dropInsertsAfter(at: number): void {

@@ -56,7 +56,7 @@ export function readPathLength(reader: JuteReader): number {
 /** @throws {JuteError} If the path is "/" or does not begin with a slash. */
 export function checkPath(bytes: Uint8Array, start: number, length: number): void {
   if (length < 2 || bytes[start] !== slash) {
-    throw new JuteError(`a txn names an impossible path "${decodeText(bytes, start, Math.max(length, 0))}"`);
+    throw new JuteError(`a txn has an invalid path "${decodeText(bytes, start, Math.max(length, 0))}"`);
   }
 }
 

@@ -14,7 +14,7 @@ const epochUnit = 0x100000000;
 export const epochMax = 0x1fffff;
 
 export function makeZxid(epoch: number, counter: number): Zxid {
-  assert(epoch >= 0 && epoch <= epochMax, "an epoch is below 2^21, so that a zxid is an exact number");
+  assert(epoch >= 0 && epoch <= epochMax, "an epoch must be below 2^21, so that zxids are safe integers");
   return epoch * epochUnit + (counter >>> 0);
 }
 

@@ -77,17 +77,17 @@ export class DerValue {
 
 /** @returns The value at the start of `bytes`. @throws {DerError} If it is truncated or not valid DER. */
 export function readDer(bytes: Uint8Array): DerValue {
-  if (bytes.length < 2) throw new DerError("the data ends too early");
+  if (bytes.length < 2) throw new DerError("unexpected end of data");
   let length = bytes[1];
   let start = 2;
   if (length > 0x7f) {
     const size = length & 0x7f;
     if (size === 0 || size > 4) throw new DerError("a length has an unsupported encoding");
-    if (bytes.length < 2 + size) throw new DerError("the data ends too early");
+    if (bytes.length < 2 + size) throw new DerError("unexpected end of data");
     length = 0;
     for (; start < 2 + size; start++) length = length * 256 + bytes[start];
   }
-  if (start + length > bytes.length) throw new DerError("the data ends too early");
+  if (start + length > bytes.length) throw new DerError("unexpected end of data");
   return new DerValue(bytes.subarray(0, start + length), start);
 }
 

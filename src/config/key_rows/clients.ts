@@ -17,11 +17,11 @@ export const clientKeys = {
   }),
   minSessionTimeout: defineSetting(markFileOnly(decimalInteger({ min: -1, unit: ms })), {
     defaultText: "2 ticks",
-    about: "shortest session timeout that a client gets; -1 is the default",
+    about: "minimum session timeout granted to clients; -1 selects the default",
   }),
   maxSessionTimeout: defineSetting(markFileOnly(decimalInteger({ min: -1, unit: ms })), {
     defaultText: "20 ticks",
-    about: "longest session timeout that a client gets; -1 is the default",
+    about: "maximum session timeout granted to clients; -1 selects the default",
   }),
   maxClientCnxns: defineSetting(markFileOnly(decimalInteger()), {
     default: 60,
@@ -41,15 +41,16 @@ export const clientKeys = {
   }),
   globalOutstandingLimit: defineSetting(javaInteger({ min: 1 }), {
     default: 1000,
-    about: "maximum number of pending requests of all clients; above it, the server stops reading requests",
+    about:
+      "maximum number of pending requests across all clients; above it, the server stops reading requests",
   }),
   "jute.maxbuffer": defineSetting(markJavaOnly(javaInteger({ min: 1, unit: bytes })), {
     default: 1_048_575,
-    about: "largest request, and so the limit for a znode's data",
+    about: "maximum request size, which also limits a znode's data",
   }),
   "jute.maxbuffer.extrasize": defineSetting(javaInteger({ min: 0, unit: bytes }), {
     defaultText: "`jute.maxbuffer`",
-    about: "a txn may be larger than a request by this much",
+    about: "how much larger than `jute.maxbuffer` a txn may be",
   }),
   largeRequestThreshold: defineSetting(javaInteger({ min: -1, unit: bytes }), {
     default: -1,
@@ -73,20 +74,20 @@ export const clientKeys = {
     markJavaOnly({ ...text, expected: "true, false or system" }),
     {
       default: "false",
-      about: "try a name's IPv6 addresses first; `system` keeps their order",
+      about: "try a host's IPv6 addresses first; `system` keeps the resolver's order",
     },
   ),
   "java.net.preferIPv4Stack": defineSetting(markJavaOnly({ ...text, expected: "true or false" }), {
     default: "false",
-    about: "listen on IPv4 only, and ignore the IPv6 addresses of names",
+    about: "listen on IPv4 only, and ignore IPv6 addresses in DNS results",
   }),
   "readonlymode.enabled": defineSetting(markJavaOnly(flag), {
     default: false,
-    about: "answer reads without a quorum",
+    about: "serve reads even without a quorum",
   }),
   localSessionsEnabled: defineSetting(markFileOnly(flag), {
     default: false,
-    about: "a new session is local: only the server that opened it knows it",
+    about: "new sessions are local: known only to the server that opened them",
   }),
   localSessionsUpgradingEnabled: defineSetting(markFileOnly(flag), {
     default: false,

@@ -4,11 +4,11 @@ import { decimalInteger, flag, hours, javaInteger, ms, oneOf, path, yesOrNo } fr
 /** Keys for the txn log and snapshots. */
 export const diskKeys = {
   dataDir: defineSetting(markFileOnly(path("a directory")), {
-    about: "directory of the snapshots and `myid`. Every `zoo.cfg` needs this key",
+    about: "directory for snapshots and `myid`. Required in every `zoo.cfg`",
   }),
   dataLogDir: defineSetting(markFileOnly(path("a directory")), {
     defaultText: "`dataDir`",
-    about: "directory of the transaction logs",
+    about: "directory for transaction logs",
   }),
   "datadir.autocreate": defineSetting(flag, {
     default: true,
@@ -20,7 +20,7 @@ export const diskKeys = {
   }),
   forceSync: defineSetting(yesOrNo("no"), {
     default: true,
-    about: "with `no`, writes are acknowledged without an fsync, and a power failure loses some",
+    about: "with `no`, writes are acknowledged without an fsync, and a power failure can lose them",
   }),
   "fsync.warningthresholdms": defineSetting(javaInteger({ min: 0, unit: ms }), {
     default: 1000,
@@ -40,7 +40,7 @@ export const diskKeys = {
   }),
   txnLogSizeLimitInKb: defineSetting(javaInteger({ min: -1, unit: "KB" }), {
     default: -1,
-    about: "largest transaction log file; -1 is no limit",
+    about: "maximum size of a txn log file; -1 is no limit",
   }),
   snapCount: defineSetting(javaInteger(), {
     default: 100_000,
@@ -73,7 +73,7 @@ export const diskKeys = {
   }),
   "autopurge.snapRetainCount": defineSetting(markFileOnly(decimalInteger()), {
     default: 3,
-    about: "snapshots that a purge keeps; at least 3",
+    about: "number of snapshots a purge keeps; at least 3",
   }),
   "autopurge.snapRetainDays": defineSetting(markFileOnly(decimalInteger({ min: 0 })), {
     about: "also keep the files that [history and undelete](look-back.md) need for this many days. " +

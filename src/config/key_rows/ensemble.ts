@@ -15,23 +15,23 @@ import {
 /** Keys for the members of an ensemble. */
 export const ensembleKeys = {
   initLimit: defineSetting(markFileOnly(decimalInteger({ min: 0, unit: "ticks" })), {
-    about: "time for a follower to connect and get the leader's data. An ensemble needs this key",
+    about: "time allowed for a follower to connect and sync with the leader. Required in an ensemble",
   }),
   syncLimit: defineSetting(markFileOnly(decimalInteger({ min: 0, unit: "ticks" })), {
     about: "leader and follower disconnect after this long without a packet; see also " +
-      "`silentLeaderMs`. An ensemble needs this key",
+      "`silentLeaderMs`. Required in an ensemble",
   }),
   connectToLearnerMasterLimit: defineSetting(markFileOnly(decimalInteger({ min: 0, unit: "ticks" })), {
     defaultText: "the smaller of `initLimit` and `syncLimit`",
-    about: "time to connect to the leader",
+    about: "timeout for connecting to the leader",
   }),
   peerType: defineSetting(
     markFileOnly(oneOf<"participant" | "observer">({ participant: "participant", observer: "observer" })),
-    { about: "is only validated: the `server.N` line decides whether a server is an observer" },
+    { about: "validated but not used: the `server.N` line decides whether a server is an observer" },
   ),
   standaloneEnabled: defineSetting(markFileOnly(flag), {
     default: true,
-    about: "with `false`, a single server is an ensemble that can grow",
+    about: "with `false`, a single server runs as an ensemble that can grow",
   }),
   reconfigEnabled: defineSetting(markFileOnly(flag), { default: false, about: "allow `reconfig`" }),
   dynamicConfigFile: defineSetting(markFileOnly(path("a file")), { about: "file with the `server.N` lines" }),
@@ -58,15 +58,15 @@ export const ensembleKeys = {
   }),
   snapshotSizeFactor: defineSetting(fraction(-1, 1), {
     default: 0.33,
-    about: "a follower gets a snapshot if the txns that it lacks are larger than this fraction of a snapshot",
+    about: "a follower is sent a snapshot if its missing txns exceed this fraction of the snapshot size",
   }),
   "leader.maxConcurrentSnapSyncs": defineSetting(javaInteger({ min: 1 }), {
     default: 10,
-    about: "maximum number of servers without a vote that receive a snapshot at the same time",
+    about: "maximum number of concurrent snapshot syncs to non-voting servers",
   }),
   "leader.maxConcurrentDiffSyncs": defineSetting(javaInteger({ min: 1 }), {
     default: 100,
-    about: "maximum number of servers without a vote that receive missing txns at the same time",
+    about: "maximum number of concurrent diff syncs to non-voting servers",
   }),
   "leader.maxTimeToWaitForEpoch": defineSetting(javaInteger({ min: -1, unit: ms }), {
     default: 1000,
@@ -88,15 +88,15 @@ export const ensembleKeys = {
   }),
   leaderConnectDelayDuringRetryMs: defineSetting(javaInteger({ min: 0, unit: ms }), {
     default: 100,
-    about: "wait before connecting to the leader again",
+    about: "delay between attempts to connect to the leader",
   }),
   cnxTimeout: defineSetting(decimalInteger({ min: 1, unit: ms }), {
     default: 5000,
-    about: "time to connect to an election port",
+    about: "timeout for connecting to an election port",
   }),
   quorumCnxnTimeoutMs: defineSetting(javaInteger({ min: -1, unit: ms }), {
     defaultText: "`syncLimit` ticks",
-    about: "time for the handshake on an election port",
+    about: "timeout for the handshake on an election port",
   }),
   electionPortBindRetry: defineSetting(javaInteger({ min: 0 }), {
     default: 3,
@@ -104,11 +104,11 @@ export const ensembleKeys = {
   }),
   "fastleader.minNotificationInterval": defineSetting(javaInteger({ min: 1, unit: ms }), {
     default: 200,
-    about: "shortest time before a vote is sent again",
+    about: "minimum interval before a vote is resent",
   }),
   "fastleader.maxNotificationInterval": defineSetting(javaInteger({ min: 1, unit: ms }), {
     default: 60_000,
-    about: "longest time before a vote is sent again",
+    about: "maximum interval before a vote is resent",
   }),
   "observer.reconnectDelayMs": defineSetting(javaInteger({ min: 0, unit: ms }), {
     default: 0,

@@ -66,7 +66,7 @@ export const loginKeys = {
   }),
   allowSaslFailedClients: defineSetting(flag, {
     default: false,
-    about: "serve clients whose login fails, as anonymous clients",
+    about: "treat clients whose login fails as anonymous",
   }),
   letAnySaslUserDoX: defineSetting(text, {
     about: "a `sasl` ACL entry with this id matches every user who has logged in",
@@ -90,7 +90,7 @@ export const loginKeys = {
   }),
   "quorum.auth.enableSasl": defineSetting(markFileOnly(defineSecurityKey(flag, false)), {
     default: false,
-    about: "other servers may log in",
+    about: "accept SASL logins from other servers",
   }),
   "quorum.auth.learnerRequireSasl": defineSetting(markFileOnly(defineSecurityKey(flag, false)), {
     default: false,
@@ -98,7 +98,7 @@ export const loginKeys = {
   }),
   "quorum.auth.serverRequireSasl": defineSetting(markFileOnly(defineSecurityKey(flag, false)), {
     default: false,
-    about: "other servers must log in",
+    about: "require SASL logins from other servers",
   }),
   "quorum.auth.learner.saslLoginContext": defineSetting(
     markFileOnly(nonEmptyText("a section of the JAAS file")),

@@ -17,7 +17,7 @@ const metricsProvider: KeyRow<string> = { ...text, isMissed: (name) => !metricsP
 export const monitoringKeys = {
   "4lw.commands.whitelist": defineSetting(text, {
     default: "srvr",
-    about: "four-letter words that are answered, separated by commas; `*` for all",
+    about: "enabled four-letter words, separated by commas; `*` for all",
   }),
   "audit.enable": defineSetting(flag, { default: false, about: "log who changed what" }),
   "admin.enableServer": defineSetting(flag, {
@@ -32,7 +32,7 @@ export const monitoringKeys = {
     defaultText: "all addresses",
     about: "address on which the AdminServer listens",
   }),
-  "admin.commandURL": defineSetting(text, { default: "/commands", about: "path of the commands" }),
+  "admin.commandURL": defineSetting(text, { default: "/commands", about: "URL prefix for commands" }),
   "admin.forceHttps": defineSetting(defineSecurityKey(flag, false), {
     default: false,
     about: "the AdminServer accepts only TLS, with the stores of `ssl.quorum.*`",
@@ -43,7 +43,7 @@ export const monitoringKeys = {
   }),
   "admin.needClientAuth": defineSetting(defineSecurityKey(flag, false), {
     default: false,
-    about: "clients of the AdminServer need a certificate",
+    about: "the AdminServer requires client certificates",
   }),
   "admin.snapshot.enabled": defineSetting(flag, { default: true, about: "allow the command `snapshot`" }),
   "admin.restore.enabled": defineSetting(flag, { default: true, about: "allow the command `restore`" }),
@@ -57,15 +57,15 @@ export const monitoringKeys = {
   "metricsProvider.httpPort": defineSetting(port, { default: 7000, about: "port for Prometheus" }),
   "metricsProvider.httpHost": defineSetting(text, {
     defaultText: "all addresses",
-    about: "address on which the port for Prometheus listens",
+    about: "listen address for the Prometheus port",
   }),
   "metricsProvider.httpsPort": defineSetting(defineSecurityKey(port), {
-    about: "a port for metrics with TLS",
+    about: "TLS port for Prometheus",
   }),
   ...defineKeyAndTrustStoreKeys("metricsProvider.ssl."),
   "metricsProvider.ssl.need.client.auth": defineSetting(flag, {
     default: true,
-    about: "clients of the TLS port for Prometheus need a certificate",
+    about: "require client certificates on the Prometheus TLS port",
   }),
   "metricsProvider.ssl.want.client.auth": defineSetting(flag, {
     default: true,

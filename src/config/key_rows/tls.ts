@@ -180,7 +180,7 @@ export const clientTlsKeys = {
   ...describeApacheOnlyKeys("applies only to clients", {
     "ssl.hostnameVerification": defineAlwaysOnKey(flag),
   }),
-  ...describeApacheOnlyKeys("reloads changed stores. Zoon always does", {
+  ...describeApacheOnlyKeys("reloads changed stores, which Zoon always does", {
     "client.certReload": defineAlwaysOnKey(flag),
   }),
 };
@@ -201,13 +201,13 @@ export const quorumTlsKeys = {
   ),
   "ssl.quorum.hostnameVerification": defineSetting(flag, {
     default: true,
-    about: "the certificate of a server that this one connects to must name that server's host",
+    about: "on outgoing connections, the other server's certificate must match its host name",
   }),
   "ssl.quorum.clientHostnameVerification": defineSetting(flag, {
     default: true,
-    about: "the certificate of a server that connects to this one must name that server's host",
+    about: "on incoming connections, the other server's certificate must match its host name",
   }),
-  ...describeApacheOnlyKeys("reloads changed stores. Zoon always does", {
+  ...describeApacheOnlyKeys("reloads changed stores, which Zoon always does", {
     sslQuorumReloadCertFiles: defineAlwaysOnKey(flag),
   }),
 };

@@ -15,10 +15,10 @@ const connectionFactory: KeyRow<string> = {
 
 /** Apache keys that Zoon accepts but ignores. The ignored TLS keys are in `tls.ts`. */
 export const keysWithoutEffect = {
-  ...describeApacheOnlyKeys("limit for connections that wait to be accepted", {
+  ...describeApacheOnlyKeys("listen backlog of the client port", {
     clientPortListenBacklog: markFileOnly(defineNoEffectKey(decimalInteger({ min: -1 }), -1)),
   }),
-  ...describeApacheOnlyKeys("the algorithm of elections", {
+  ...describeApacheOnlyKeys("the election algorithm", {
     electionAlg: markFileOnly(defineAlwaysOnKey(oneOf({ "3": 3 }))),
   }),
   ...describeApacheOnlyKeys(
@@ -64,11 +64,11 @@ export const keysWithoutEffect = {
     serverCnxnFactory: connectionFactory,
     watchManagerName: defineNoEffectKey(text, "org.apache.zookeeper.server.watch.WatchManager"),
   }),
-  ...describeApacheOnlyKeys("size of a cache of replies", {
+  ...describeApacheOnlyKeys("size of a response cache", {
     maxResponseCacheSize: defineNoEffectKey(javaInteger(), 400),
     maxGetChildrenResponseCacheSize: defineNoEffectKey(javaInteger(), 400),
   }),
-  ...describeApacheOnlyKeys("sends or closes on another thread", {
+  ...describeApacheOnlyKeys("sends packets or closes sockets asynchronously", {
     "learner.asyncSending": defineAlwaysOnKey(flag),
     "learner.closeSocketAsync": defineAlwaysOnKey(flag),
     "leader.closeSocketAsync": defineAlwaysOnKey(flag),
@@ -101,10 +101,10 @@ export const keysWithoutEffect = {
     "leader.nodelay": markJavaOnly(defineNoEffectKey(flag, true)),
     "follower.nodelay": markJavaOnly(defineNoEffectKey(flag, true)),
   }),
-  ...describeApacheOnlyKeys("Java reads it only from its security properties", {
+  ...describeApacheOnlyKeys("enables OCSP, but only as a Java security property", {
     "ocsp.enable": markJavaOnly(defineNoEffectKey(text, "false")),
   }),
-  ...describeApacheOnlyKeys("a file in place of /etc/hosts and DNS", {
+  ...describeApacheOnlyKeys("a hosts file that replaces /etc/hosts and DNS", {
     "jdk.net.hosts.file": markJavaOnly(defineNoEffectKey(text)),
   }),
 };

@@ -24,7 +24,7 @@ export const znodeKeys = {
   }),
   "znode.container.checkIntervalMs": defineSetting(markJavaOnly(javaInteger({ min: 1, unit: ms })), {
     default: 60_000,
-    about: "time between two searches for containers and TTL znodes to delete",
+    about: "interval between checks for containers and TTL znodes to delete",
   }),
   "znode.container.maxPerMinute": defineSetting(markJavaOnly(javaInteger({ min: 1 })), {
     default: 10_000,

@@ -46,7 +46,7 @@ test.each([
   ["[::1]2181", "after the bracket"],
   ["h1/app,h2:2182/app", "after the last server: h1,h2:2182/app"],
   ["h1/app,h2:2182", "after the last server: h1,h2:2182/app"],
-  ["h1/app,h2:2182/other", "a client has one chroot"],
+  ["h1/app,h2:2182/other", "several different chroots"],
   ["h1/app/", "chroot is not a valid path"],
   ["h1//app", "chroot is not a valid path"],
   ["zk://h1:2181/app", 'leave out "zk://"'],
@@ -57,7 +57,7 @@ test.each([
   ["h1:2181,dns-srv://b", "cannot be part of a list"],
   ["dns-srv://name/app/", "chroot is not a valid path"],
   ["h1:1;h2:1", 'separated by commas, not by ";"'],
-  ["h1:1 h2:1", "separated by commas, not by blanks"],
+  ["h1:1 h2:1", "separated by commas, not by spaces"],
 ])("the connection string %p is refused with the reason", (text, reason) => {
   expect(() => parseConnectionString(text)).toThrow(BadArgumentsError);
   expect(() => parseConnectionString(text)).toThrow(reason);

@@ -256,7 +256,7 @@ describe("standalone or ensemble", () => {
       "zoo.cfg: observers need participants: add server.N lines",
     );
     expect(refusal({ cfg: `dataDir=/data\nserver.1=a:1:2\n${observer}` })).toBe(
-      "zoo.cfg: observers need a quorum: add participants, or standaloneEnabled=false",
+      "zoo.cfg: observers need a quorum: add participants, or set standaloneEnabled=false",
     );
   });
 
@@ -279,7 +279,7 @@ describe("standalone or ensemble", () => {
           Array.from({ length: count }, (_, index) => `server.${index + 1}=h${index}:1:2\n`).join(""),
         serverId: 1,
       }).notices.map(({ message }) => message);
-    expect(voters(2)).toEqual(["Two servers tolerate no failure: use at least three"]);
+    expect(voters(2)).toEqual(["Two servers cannot tolerate a failure: use at least three"]);
     expect(voters(3)).toEqual([]);
     expect(voters(4)).toEqual(["An even number of servers adds no fault tolerance: use an odd number"]);
   });
@@ -430,7 +430,7 @@ describe("the dynamic file", () => {
       `zoo.cfg:5: server.9=z:1:2 must be in the dynamic file ${name}, as dynamicConfigFile is set`,
     );
     expect(refusal({ cfg, files: { [name]: `${three}tickTime=1\nversion=5\n` }, serverId: 1 })).toBe(
-      `${name}:4: tickTime=1 is not a key of a dynamic file, which has server.N, group.N and weight.N\n` +
+      `${name}:4: tickTime=1 is not allowed in a dynamic file, which takes only server.N, group.N and weight.N\n` +
         `${name}:5: version=5 must not be in the dynamic file: the version is taken from the suffix of the file name`,
     );
   });

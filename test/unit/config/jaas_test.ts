@@ -29,7 +29,7 @@ describe("what Java refuses is refused, with line and reason", () => {
     ["Server { M required; }", 1, "expected ;, found the end of the file"],
     ["Server { M needed; };", 1, "expected required, requisite"],
     ["# comment", 1, 'expected a section\'s name, found "#"'],
-    ["Server { M required port=12; };", 1, "values with digits or signs must be in double quotes"],
+    ["Server { M required port=12; };", 1, "values with digits or symbols must be in double quotes"],
     ['Server { M required a="b\n"; };', 1, "a string is not closed"],
     ["A { M required; };\nA { M required; };", 2, "section A appears twice"],
     ['A { M required a="${no.such}"; };', 1, "use a literal value"],

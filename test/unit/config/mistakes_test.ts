@@ -60,7 +60,7 @@ test("a password may have any characters, and no message repeats it", () => {
   const { config } = load({ cfg: `dataDir=/d\n${tls}${line}` });
   expect(config.tls?.keyStore.password).toBe("'pa$$word' #1");
   expect(refusal({ cfg: "dataDir=/d\ndynamicConfigFile=members\n", files: { members: line } })).toStartWith(
-    "members:1: ssl.keyStore.password=*** is not a key of a dynamic file",
+    "members:1: ssl.keyStore.password=*** is not allowed in a dynamic file",
   );
 });
 

@@ -289,7 +289,7 @@ describe("logins by SASL", () => {
     const files = { "/jaas.conf": "Client { M required; };" };
     expect(load({ cfg: cfg(""), files }).config.auth.sasl).toBeUndefined();
     expect(refusal({ cfg: cfg("sessionRequireClientSASLAuth=true\n"), files })).toContain(
-      "needs a section Server in /jaas.conf, which has none",
+      "needs a section Server, which is missing from /jaas.conf",
     );
   });
 
@@ -376,8 +376,8 @@ describe("logins between servers", () => {
       "zoo.cfg:9: quorum.auth.learnerRequireSasl=true needs quorum.auth.enableSasl=true",
     ],
     [enable + serverRequires, undefined, "serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true"],
-    [enable, server, "needs a section QuorumLearner in /jaas.conf, which has none"],
-    [enable, learner, "needs a section QuorumServer in /jaas.conf, which has none"],
+    [enable, server, "needs a section QuorumLearner, which is missing from /jaas.conf"],
+    [enable, learner, "needs a section QuorumServer, which is missing from /jaas.conf"],
     [enable, `${learner}QuorumServer { M required; };`, "/jaas.conf: section QuorumServer has no user"],
     [
       enable,

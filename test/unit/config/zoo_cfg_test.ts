@@ -381,12 +381,12 @@ describe("a zoo.cfg", () => {
       }]);
   });
 
-  test("has a key that is set twice named, and the last line counts", () => {
+  test("has a key that is set twice named, and the last value is used", () => {
     const { config, notices } = load({ cfg: `${minimal}tickTime=5\nclientPort=2181\ntickTime=7\n` });
     expect(config.tickMs).toBe(7);
     expect(notices).toEqual([{
       level: "warn",
-      message: "A key is set twice: the last line counts",
+      message: "A key is set twice: the last value is used",
       fields: { key: "tickTime", line: "zoo.cfg:5", ignored: "zoo.cfg:3" },
     }]);
   });
@@ -397,12 +397,12 @@ describe("a zoo.cfg", () => {
     expect(notices).toEqual([
       {
         level: "warn",
-        message: "A key has a value that is ignored",
+        message: "Ignoring an invalid value",
         fields: { key: "skipACL", value: "true", expected: "yes" },
       },
       {
         level: "warn",
-        message: "A key has a value that is ignored",
+        message: "Ignoring an invalid value",
         fields: { key: "forceSync", value: "false", expected: "no" },
       },
     ]);

@@ -6,7 +6,7 @@ import { failure } from "../../kit/failure.ts";
 
 test.each([
   [{ timeout: 500 }, "write timeoutMs"],
-  [{ timeoutMs: "5s" }, 'a number of ms, not "5s"'],
+  [{ timeoutMs: "5s" }, 'a number of milliseconds, not "5s"'],
   [{ signal: new AbortController() }, "pass the controller's signal"],
   [500, "options must be an object with signal, timeoutMs"],
 ])("a wait with %p is refused with the remedy instead of waiting for ever", async (options, remedy) => {

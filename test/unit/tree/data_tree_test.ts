@@ -437,8 +437,8 @@ describe("malformed txns", () => {
   test("a path that cannot be is refused", () => {
     const at = make();
     for (const path of ["", "/", "a", "a/b"]) {
-      expect(() => at.apply(create(path))).toThrow("impossible path");
-      expect(() => at.apply(remove(path))).toThrow("impossible path");
+      expect(() => at.apply(create(path))).toThrow("invalid path");
+      expect(() => at.apply(remove(path))).toThrow("invalid path");
     }
   });
 });
