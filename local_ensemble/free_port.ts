@@ -65,7 +65,7 @@ async function reserveNextBlock(): Promise<number> {
   const port = await reserveBlocks(1);
   if (port !== undefined) return port;
   const lastPort = firstPort + blocksInAll * blockSize - 1;
-  throw new Error(`Other processes use all ports from ${firstPort} to ${lastPort}`);
+  throw new Error(`All ports from ${firstPort} to ${lastPort} are in use by other processes`);
 }
 
 /** @returns Undefined if the port is in use. */

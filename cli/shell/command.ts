@@ -58,16 +58,16 @@ class ShellCommandLine extends Command {
 export function defineShellCommand() {
   return withTlsFlags(new ShellCommandLine("shell"))
     .description("Read and change znodes, at a prompt or in a script.")
-    .argument("[command...]", "a command and its arguments (default: read lines)")
+    .argument("[command...]", "a command and its arguments (default: read commands from standard input)")
     .option("-s, --server <hosts>", "servers to connect to: host:port,host:port…/chroot")
     .option(
       "--timeout <time>",
-      "session timeout to request, in ms or with a unit (5s)",
+      "session timeout to request, in ms or with a unit, such as 5s",
       createMillisecondsParser(0x7fff_ffff),
       30_000,
     )
     .option("-r, --read-only", "accept a read-only server")
-    .option("--wait-for-connection", "wait for a server up to the session timeout (default: 5 s)")
+    .option("--wait-for-connection", "keep trying to connect for the session timeout, instead of 5 s")
     .option("--auth <credentials>", authHelp, collect)
     .option("--auth-file <file>", authFileHelp)
     .option("--jaas <file>", jaasHelp)
@@ -81,16 +81,16 @@ export function defineShellCommand() {
     .option("--pipeline", "send the lines of a script without waiting for replies; implies -k")
     .option(
       "-f, --file <script>",
-      "check a script, then run it; - is standard input; may be repeated",
+      "check and run a script (- for standard input); may be repeated",
       collect,
     )
     .option(
       "--var <name[=value]>",
-      "set a variable of the script; without a value, take it from the environment; may be repeated",
+      "set a script variable; if the value is omitted, use the environment variable; may be repeated",
       collectVariable,
     )
-    .option("--check", "only check the script")
-    .option("--strict", "refuse a script that has a warning, before any line runs")
+    .option("--check", "check the script without running it")
+    .option("--strict", "treat warnings as errors: do not run a script that has any")
     .addOption(new Option("--as-zkcli").hideHelp())
     .passThroughOptions()
     .addHelpText("after", more)

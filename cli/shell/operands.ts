@@ -47,7 +47,7 @@ export const ifDifferentFlag = {
 /** The flags of commands with an operand of kind `data`. */
 export const dataFlags = {
   base64: { short: "b", about: "The data is given in base64" },
-  file: { short: "f", value: "file", about: "Take the data from this file, or from standard input for -" },
+  file: { short: "f", value: "file", about: "Read the data from this file (- for standard input)" },
 } as const satisfies FlagTable;
 
 /** @throws {CliError} */

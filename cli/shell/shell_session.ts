@@ -227,7 +227,7 @@ export class ShellSession {
       case "disconnected":
         return `${capitalize(reason ?? "the connection was lost")}. Reconnecting.`;
       case "expired":
-        return `Session ${session} has expired, and its ephemeral znodes and watches with it${why}`;
+        return `Session ${session} has expired, and its ephemeral znodes and watches are lost${why}`;
       case "authFailed":
         return this.#host.interactive ? `Authentication failed${why}` : null;
       default:

@@ -30,7 +30,7 @@ export function defineBarrierCommand() {
     .addOption(new Option("--remove", "remove the barrier").conflicts("count"))
     .option(
       "--count <n>",
-      "wait until this number of programs has arrived",
+      "wait until n programs have reached the barrier",
       createWholeNumberParser(1, 1_000_000),
     )
     .option("-w, --timeout <time>", "how long to wait (default: forever)", parseDurationFlag)

@@ -26,7 +26,7 @@ export function defineDiscoverCommand() {
   return createClientCommand("discover")
     .description("List the instances of a service, or register one.")
     .usage("[options] <path> [name] [-- <command...>]")
-    .argument("<path>", "parent of all services")
+    .argument("<path>", "parent znode of all services")
     .argument("[name]", "name of a service")
     .argument("[command...]", "with --register: command that provides the service")
     .option("--one", "print one instance, chosen at random")
@@ -39,8 +39,8 @@ export function defineDiscoverCommand() {
     .addOption(
       new Option("--register <address:port>", "register an instance").conflicts(["one", "wait", "timeout"]),
     )
-    .option("--payload <json>", "with --register: JSON for the instance's clients")
-    .option("--json", "print JSON: an array")
+    .option("--payload <json>", "with --register: JSON payload to publish with the instance")
+    .option("--json", "print the result as a JSON array")
     .addHelpText("after", more)
     .action(async (path, name, command, flags) => {
       const { runDiscover } = await import("./run.ts");

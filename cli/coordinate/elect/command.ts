@@ -23,7 +23,7 @@ export function defineElectCommand() {
     .argument("<path>", "znode of the election; it is created if it is missing")
     .argument("[command...]", "command to run while leading")
     .option("--id <text>", "name of this candidate, for others to see")
-    .option("--observe", "do not campaign: print the leader, now and at each change")
+    .option("--observe", "only print the current leader and each change of leader")
     .option("--once", "exit if leadership is lost")
     .option("-w, --timeout <time>", "how long to wait to be elected (default: forever)", parseDurationFlag)
     .option(

@@ -39,7 +39,7 @@ export function defineLockCommand() {
     )
     .option("--data <text>", "text that tells others who holds the lock")
     .addOption(
-      new Option("--layout <name>", "be compatible with the locks of this client library").choices(
+      new Option("--layout <name>", "client library whose lock znode layout to use").choices(
         ["curator", "kazoo"] as const,
       )
         .default("curator" as const),
@@ -60,7 +60,7 @@ export function defineLockCommand() {
       "exit code if the lock is not free in time (default: 124)",
       createWholeNumberParser(0, 255),
     )
-    .option("--json", "without a command: print one JSON object")
+    .option("--json", "if no command is given, print the acquired lock as JSON")
     .option("-q, --quiet", "print nothing if the lock is not free in time")
     .addHelpText("after", more)
     .action(async (path, command, flags) => {

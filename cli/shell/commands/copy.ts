@@ -32,7 +32,7 @@ export const copyCommand = defineCommand({
   ],
   details:
     "The destination must not exist, but its parent must. Ephemeral znodes are left out, as they belong to a session. " +
-    "Up to 1 MB is created atomically. Sequence counters are kept; quotas are not.",
+    "A copy of up to 1 MB is atomic. Sequence counters are kept; quotas are not.",
   examples: ["cp /app /backup/app"],
   async run(call, shell): Promise<Answer> {
     const [from, to] = [call.text(0), call.text(1)];
@@ -120,11 +120,14 @@ async function moveQuotaOrWarn(from: string, to: string, shell: Shell): Promise<
     if (error instanceof CliError) return notMoved(error.message);
     if (!(error instanceof ZkError)) throw error;
     if (error instanceof ConnectionLossError) {
-      throw failure(`The connection broke. All znodes were moved, but maybe not the quota of ${from}`, {
-        code: "CONNECTIONLOSS",
-        sentence: formatZkError(error),
-        cause: error,
-      });
+      throw failure(
+        `The connection was lost. All znodes were moved, but the quota of ${from} may not have been`,
+        {
+          code: "CONNECTIONLOSS",
+          sentence: formatZkError(error),
+          cause: error,
+        },
+      );
     }
     notMoved(error.reason);
   }

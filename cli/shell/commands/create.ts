@@ -19,16 +19,20 @@ import { aclOperand, describeAclFaults } from "./acl_operand.ts";
 
 const flags = {
   sequential: { short: "s", about: "Append a sequence number" },
-  ephemeral: { short: "e", about: "Delete it when this session ends" },
-  container: { short: "c", about: "Let the server delete it some time after its last child was deleted" },
+  ephemeral: { short: "e", about: "Ephemeral: delete the znode when this session ends" },
+  container: {
+    short: "c",
+    about: "Container: the server deletes the znode some time after its last child is deleted",
+  },
   ttl: {
     short: "t",
     value: "ttl",
     read: readTtl,
-    about: "Delete it once unchanged and childless for this long, in ms or with a unit (5s)",
+    about:
+      "Delete the znode if it has no children and is unchanged for this long (in ms, or with a unit: 5s)",
   },
   parents: { short: "p", about: "Create missing parents, too" },
-  "if-missing": { about: "If it exists, leave it as it is" },
+  "if-missing": { about: "Do nothing if the znode already exists" },
   ...dataFlags,
 } as const satisfies FlagTable;
 

@@ -16,7 +16,7 @@ export const deleteCommand = defineCommand({
   name: "delete",
   family: "znodes",
   usage: "[-v version] path [--if-exists]",
-  about: "Delete a znode without children",
+  about: "Delete a znode that has no children",
   flags,
   operands: [
     { name: "path", kind: "path" },

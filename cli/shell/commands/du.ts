@@ -17,7 +17,7 @@ export const duCommand = defineCommand({
   name: "du",
   family: "znodes",
   usage: "[-L depth] [-n count] [-z] path",
-  about: "Break down a subtree by bytes and znodes",
+  about: "Show the data size and znode count of subtrees",
   flags: {
     depth: {
       short: "L",
@@ -29,13 +29,14 @@ export const duCommand = defineCommand({
       short: "n",
       value: "count",
       read: makeIntegerParser("-n", 0),
-      about: `Show only the largest (default: ${shownByDefault} on a terminal, else all)`,
+      about:
+        `Show only this many of the largest subtrees (default: ${shownByDefault} on a terminal, else all)`,
     },
-    "by-znodes": { short: "z", about: "Sort by znodes, not by bytes" },
+    "by-znodes": { short: "z", about: "Sort by znode count instead of size" },
   },
   operands: [{ name: "path", kind: "path", optional: true, here: true }],
   details:
-    "It prints bytes of data, znodes and the path: first the total, then each subtree, largest first. " +
+    "Each line has the data size, znode count and path: first the total, then each subtree, largest first. " +
     "In a pipe the numbers are exact, with tabs between them.",
   examples: ["du /", "du -L 2 -n 10 /app", "du -z /"],
   async run(call, shell) {

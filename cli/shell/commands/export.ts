@@ -33,7 +33,7 @@ export const exportCommand = defineCommand({
   details:
     "Without a file the JSON goes to standard output. If the name ends in / or is a directory, each znode becomes a file " +
     "in Solr's layout; ACLs and names that begin with a dot are skipped. Ephemeral znodes and quotas are left out. " +
-    "--delete refuses to export a znode without children. " +
+    "As a safeguard, --delete fails if the exported znode has no children. " +
     "Apache's servers do not report which znodes are containers or have a TTL, so exports from those servers lack this information.",
   examples: [
     "export /app app.json",
@@ -45,7 +45,7 @@ export const exportCommand = defineCommand({
       (call.flags[name] ?? false) !== false
     );
     if (flag !== undefined && !isDirectoryOperand(call.text(1))) {
-      throw wrongUsage(`--${flag} is for an export to a directory; end its name with /`);
+      throw wrongUsage(`--${flag} applies only when exporting to a directory; end the directory name with /`);
     }
   },
   dryRun(call, shell) {

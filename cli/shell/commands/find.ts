@@ -9,10 +9,10 @@ const flags = {
   name: {
     short: "n",
     value: "pattern",
-    about: "Its name matches this pattern: * stands for any text, ? for one character",
+    about: "Only znodes whose name matches this pattern: * stands for any text, ? for one character",
   },
-  data: { short: "d", value: "text", about: "Its data contains this text" },
-  ephemeral: { short: "e", about: "It is ephemeral" },
+  data: { short: "d", value: "text", about: "Only znodes whose data contains this text" },
+  ephemeral: { short: "e", about: "Only ephemeral znodes" },
   "with-data": { about: "Print each path with its data" },
 } as const satisfies FlagTable;
 
@@ -26,7 +26,7 @@ export const findCommand = defineCommand({
   operands: [{ name: "path", kind: "path", here: true }],
   details:
     "--with-data prints a line for each znode: its path, a tab, and its data with escapes such as \\n. " +
-    "With --json, the field znodes has an object for each, with path, data and encoding.",
+    "With --json, the znodes field has one object per znode, with path, data and encoding.",
   examples: ["find /app -n '*.json'", "find / -e", "find /config -d 10.0.0.7", "find /config --with-data"],
   async run(call, shell) {
     const path = call.text(0);

@@ -91,7 +91,7 @@ function formatFullHelp(commands: readonly ShellCommand[]): string[] {
     lines.push("");
   }
   lines.push("help <command> shows its flags and examples; so does <command> -h.");
-  lines.push("Quotes: \"two words\\n\" knows escapes, 'two words' is literal.");
+  lines.push("Quotes: \"two words\\n\" interprets escapes, 'two words' is literal.");
   lines.push("Variables: me = create -s /n- keeps the result; then $me, and ${me.version} from its Stat.");
   return lines;
 }

@@ -38,9 +38,9 @@ const loadPlanText = () => import("../../lib/subtrees/show_plan.ts");
 const flags = {
   force: { short: "f", about: "Replace the data of znodes that exist" },
   ...ifDifferentFlag,
-  delete: { about: "Also delete the znodes that the source lacks" },
+  delete: { about: "Also delete znodes that are not in the source" },
   acls: { about: "Also replace the ACLs that differ from the JSON" },
-  "no-acls": { about: "ACLs are managed elsewhere: do not compare them" },
+  "no-acls": { about: "Do not compare ACLs (for ACLs that are managed elsewhere)" },
   ...reviewFlags,
   "show-data": { about: "With --dry-run: also print data that is not world-readable" },
   "exit-code": { about: "With --dry-run: exit with 1 if anything differs, and with 3 if it cannot tell" },
@@ -60,7 +60,7 @@ export const importCommand = defineCommand({
   family: "znodes",
   usage:
     "[-f [--if-different] [--delete] [--acls]] [--no-acls] [--dry-run [--exit-code] [--show-data]] [--plan id] path [file | directory/]",
-  about: "Write a subtree from JSON or a directory that export made",
+  about: "Import a subtree from an exported JSON file or directory",
   flags,
   operands: [
     { name: "path", kind: "path" },
@@ -69,7 +69,7 @@ export const importCommand = defineCommand({
   details:
     "Without a file it reads standard input. Without -f the path must not exist. With -f, existing znodes keep their ACLs, " +
     "and an ACL that differs from the JSON counts as a difference. " +
-    "Up to 1 MB of changes are one transaction, which writes nothing if another client changes a znode meanwhile. " +
+    "Up to 1 MB of changes are sent as one transaction, which writes nothing if another client changes a znode meanwhile. " +
     "--delete spares ephemeral znodes and /zookeeper, and refuses an empty source. Hidden files are skipped. " +
     "From a directory, and with --no-acls, a new znode without an ACL in the source gets its parent's ACL.",
   examples: [

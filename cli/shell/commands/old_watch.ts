@@ -15,7 +15,7 @@ const watchWords = /^(?:true|false|watch|\d)$/i;
 export function defineOldWatchOperand(name: keyof typeof newForms): OperandSpec {
   const warning = ({ text }: Word) => {
     if (watchWords.test(text)) return formatOldWatchWarning(name);
-    const notRead = `${showText(text)} was not read: ${name} takes one path. Use one ${name} for each`;
+    const notRead = `${showText(text)} was not read: ${name} takes one path. Run ${name} once per path`;
     return text.startsWith("/") ? notRead : `${notRead}\n${formatOldWatchWarning(name)}`;
   };
   return { name: "watch", kind: [], optional: true, warning };

@@ -14,7 +14,7 @@ export const reviewFlags = {
     short: "n",
     about: "Only print what would be created, changed and deleted, and the id of that plan",
   },
-  plan: { value: "id", about: "Write nothing unless the plan has this id, as --dry-run printed it" },
+  plan: { value: "id", about: "Apply the changes only if they match this plan id from --dry-run" },
 } as const satisfies FlagTable;
 
 /**

@@ -38,7 +38,7 @@ export const setQuotaCommand = defineCommand({
   flags: limitFlags,
   operands: [{ name: "path", kind: "path" }],
   details:
-    "It sets one limit and keeps the others. No znode above or below a znode with a quota can have another quota.",
+    "It sets one limit and keeps the others. Quotas cannot be nested: no ancestor or descendant may have its own.",
   examples: ["setquota -n 100 /a", "setquota -B 1000000 /a"],
   check: ({ flags }) => void readLimit(flags),
   async run(call, shell) {

@@ -16,9 +16,9 @@ export const statusCommand = defineCommand({
   name: "status",
   family: "ensemble",
   usage: "",
-  about: "Show which server leads, and the load of each",
+  about: "Show the leader and each server's load",
   flags: {
-    server: { short: "s", value: "hosts", about: "Servers to ask (default: those of this shell)" },
+    server: { short: "s", value: "hosts", about: "Servers to query (default: this shell's servers)" },
     timeout: {
       value: "time",
       read: makeDurationParser(600_000),

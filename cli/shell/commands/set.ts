@@ -9,7 +9,7 @@ import { formatStat, statToJson } from "../stat_text.ts";
 const flags = {
   stat: { short: "s", about: "Print the new Stat" },
   version: defineVersionFlag("its data"),
-  parents: { short: "p", about: "If it is missing, create it, and its parents" },
+  parents: { short: "p", about: "Create the znode and its parents if they are missing" },
   ...ifDifferentFlag,
   ...dataFlags,
 } as const satisfies FlagTable;

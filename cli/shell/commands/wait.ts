@@ -24,18 +24,18 @@ import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 const lastLookMs = 1_000;
 
 const flags = {
-  gone: { about: "Until it does not exist" },
+  gone: { about: "Wait until the znode does not exist" },
   data: {
     value: "text",
     read: (word: Word) => ({ data: word.data, isTyped: !word.hasValue }),
-    about: "Until it has exactly this data",
+    about: "Wait until the znode has exactly this data",
   },
   children: {
     value: "count",
     read: makeIntegerParser("--children", 0),
-    about: "Until it has at least this many children; for 0, until it has none",
+    about: "Wait until the znode has at least this many children (0: no children)",
   },
-  change: { about: "Until it is created or deleted, or its data or children change" },
+  change: { about: "Wait until the znode is created or deleted, or its data or children change" },
   timeout: {
     value: "time",
     read: parseWaitMs,

@@ -37,7 +37,7 @@ export class DryRunShell extends ShellState implements DryRun {
   override async run(command: ShellCommand, call: Call): Promise<Answer | null> {
     await this.withInput(command, call);
     if (command.needsSession && this.session.closed) {
-      throw failure("Not connected: an earlier line closes the session, and connect opens another");
+      throw failure("Not connected: an earlier line closes the session; use connect to open another");
     }
     if (command.dryRun === "runs") return await command.run!(call, this);
     return this.#makePlaceholderAnswer(command, call);

@@ -264,7 +264,7 @@ export class Interpreter implements LineRunner {
     }
     this.#transaction?.markFailed(line);
     if (this.isInTransaction && shell.isPrompt) {
-      shell.warn("This transaction can no longer write anything; rollback ends it");
+      shell.warn("This transaction can no longer be committed; type rollback to end it");
     }
     if ("call" in statement ? statement.call.json : shell.host.json) {
       const hasLine = isStep || shell.host.source === "file" || shell.isPipeline;

@@ -82,7 +82,7 @@ export function readWords(
 function explainMissingCommand(word: Word | undefined, name: string | null, { commands }: Scope): string {
   if (word === undefined) return `A command must follow ${name} =`;
   const asText = name === null ? "" : `; to keep text: ${name} = echo TEXT`;
-  if (word.hasValue) return `The value of a variable is never a command${asText}`;
+  if (word.hasValue) return `A variable cannot be used as a command name${asText}`;
   return `${describeUnknownCommand(commands, word.text)}${asText}`;
 }
 

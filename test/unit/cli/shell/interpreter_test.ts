@@ -133,7 +133,7 @@ describe("a shell", () => {
     async (name) => {
       const { run, seen, shell } = shellOn(new FakeTree().add("/a", "/b"));
       expect([await run(`${name} /a /b`), shell.hasWatched]).toEqual([0, false]);
-      expect(seen.err).toBe(`/b was not read: ${name} takes one path. Use one ${name} for each\n`);
+      expect(seen.err).toBe(`/b was not read: ${name} takes one path. Run ${name} once per path\n`);
     },
   );
 
