@@ -108,7 +108,7 @@ export class CommitTracker {
 
   /** The reconfiguration is committed: from now on only the new quorum counts. */
   onReconfigCommitted(effects: CommitTrackerEffects): void {
-    assert(this.#next !== null, "a change of the membership was proposed");
+    assert(this.#next !== null, "a membership change is pending");
     this.#tally = this.#next;
     this.#next = null;
     this.#commitReached(effects);
@@ -138,7 +138,7 @@ export class CommitTracker {
    */
   onRefused(firstZxid: Zxid): void {
     assert(firstZxid > this.#lastCommitted, "a committed txn cannot be refused");
-    assert(firstZxid <= this.#lastProposed, "a refused txn was proposed");
+    assert(firstZxid <= this.#lastProposed, "only a proposed txn can be refused");
     assert(this.#tally.highestAckedZxid() < firstZxid, "an acked txn cannot be refused");
     this.#lastProposed = firstZxid - 1;
   }

@@ -205,7 +205,7 @@ export class Election {
   setPeerEpoch(peerEpoch: number): void {
     assert(
       this.#state !== "LOOKING" && this.#elected !== undefined,
-      "an epoch is established under a leader",
+      "the peer epoch is set only after a leader is elected",
     );
     // This server now has the leader's data, so it can vouch for itself if the leader names a successor.
     this.#hasVouched = true;

@@ -160,7 +160,7 @@ function assertInvariants(
     leaders.every((vote) => vote.leader === self || !lacksCommitted(historyFromVote(vote), demand)),
     "a leader that lacks a committed txn is never accepted",
   );
-  assert(dueMs > nowMs, "a wait ends in the future");
+  assert(dueMs > nowMs, "the deadline is in the future");
 }
 
 // Is this server a candidate?

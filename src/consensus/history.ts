@@ -183,7 +183,7 @@ export function withEntries(history: History, added: History): History {
  * @returns The entries that hold for this data, and its newest txn.
  */
 export function cutHistoryAt(history: History, zxid: Zxid): HistoryUpTo {
-  assert(zxid >= 0, "data has a zxid");
+  assert(zxid >= 0, "the zxid is not negative");
   const last = epochOf(zxid);
   // Drop epochs without txns, which may never have been established, except for the epoch of `zxid`.
   const entries = history.filter(({ epoch, fingerprint, isGap }) =>

@@ -439,7 +439,9 @@ export class LeaderProtocol {
 
   #maybeChooseEpoch(nowMs: number): void {
     if (this.#phase !== "epoch" || !this.#isQuorum(this.#choice.voters)) return;
-    if (this.epoch > epochMax) return this.#stepDown(`${epochMax} is the last epoch`);
+    if (this.epoch > epochMax) {
+      return this.#stepDown(`the next epoch would exceed the maximum of ${epochMax}`);
+    }
     assert(
       this.epoch > this.#options.acceptedEpoch,
       "a new epoch is above all that this server has accepted",
@@ -463,7 +465,7 @@ export class LeaderProtocol {
   #sendEpoch(learner: LearnerProgress): void {
     if (!this.#isEpochStaged) return;
     learner.phase = "ackEpoch";
-    assert(this.#phase !== "epoch", "an epoch is chosen before a learner hears of it");
+    assert(this.#phase !== "epoch", "the epoch is chosen before it is sent to a learner");
     this.#effects.sendLeaderInfo(learner, this.epoch);
   }
 

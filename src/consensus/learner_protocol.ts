@@ -292,7 +292,7 @@ export class LearnerProtocol {
   #leaveDiverged(): void {
     const { committed, zxid } = this.#options.data!;
     this.#leave(
-      `its history does not contain the data here, which goes up to txn 0x${
+      `its history does not contain this server's data, which goes up to txn 0x${
         zxidToHex(Math.max(committed, zxid))
       }. The files here are kept`,
       "other history",

@@ -53,7 +53,7 @@ export async function findBun(
     throw new Error(
       `Zoon's servers need Bun ${version} or a later ${
         version.split(".")[0]
-      }.x, and there is no npm to fetch ` +
+      }.x, and npm is not available to fetch ` +
         "it. Put bun (https://bun.sh) or npm in the PATH. For zoon/testing, the zoon executable of this " +
         "release works, too.",
     );

@@ -33,7 +33,9 @@ export function parseMembershipText(text: string): Membership {
   }
   if (votersOf(membership).length === 0) {
     throw new MembershipTextError(
-      membership.servers.length === 0 ? "no servers are listed" : "observers need participants",
+      membership.servers.length === 0
+        ? "no servers are listed"
+        : "only observers are listed; at least one participant is required",
     );
   }
   if (!votersOf(membership).some(({ id }) => weightOf(membership, id) > 0)) {

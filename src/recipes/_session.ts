@@ -163,7 +163,7 @@ export class RecipeSession {
       // A session deletes its ephemeral znodes when it ends.
       if (error instanceof NoNodeError || error instanceof ClientClosedError || this.isOver) return;
       const reason = error instanceof Error ? error.message : String(error);
-      this.warn(`${path} cannot be deleted, so others wait for it until the session ends: ${reason}`);
+      this.warn(`${path} cannot be deleted, so it blocks other clients until the session ends: ${reason}`);
     }
   }
 

@@ -84,7 +84,7 @@ export class MembershipKeeper {
       logger.warn("This server lists itself by an address that no other server can connect to", {
         line: `server.${self}=${formatServerLine(this.#ownLast!)}`,
         effect:
-          "with reconfigEnabled=true a leader sends its own list to all servers, so they may not find it again",
+          "with reconfigEnabled=true a leader sends its member list to all servers, which may then be unable to reach it",
         remedy:
           "use this machine's name or address, and set quorumListenOnAllIPs=true to listen on all addresses",
       });

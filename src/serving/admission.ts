@@ -85,7 +85,7 @@ export class Admission {
     if (sessionless.size < spare || size < this.#memory.connectionsMax * reconnectFactor + spare) return;
     const [oldest] = sessionless;
     const text =
-      "Client disconnected: the memory for connections is full, and it has not asked for a session";
+      "Client disconnected: the memory for connections is full, and this client has not requested a session";
     this.#refuse("connections", text, oldest);
     oldest.drop();
   }
@@ -123,7 +123,7 @@ export class Admission {
     const { config: { limits: { largeRequestsBytesMax } }, logger, metrics } = this.#options;
     if (this.#largeBytes + bytes <= largeRequestsBytesMax) return true;
     metrics.largeRequestsRejected.add(1);
-    logger.warn("Client disconnected: large requests use all the memory that largeRequestMaxBytes allows", {
+    logger.warn("Client disconnected: large requests would exceed largeRequestMaxBytes", {
       bytes,
       inMemory: this.#largeBytes,
     });
@@ -247,7 +247,7 @@ export class Admission {
 
   onLargeReplyRefused(client: Connection): void {
     this.#warn(
-      "Client disconnected after a reply over 1 MB. If it asks again, it gets an error. To accept such replies, it needs a larger jute.maxbuffer",
+      "Client disconnected after a reply over 1 MB. If it repeats the request, it will get an error. Raise the client's jute.maxbuffer to accept such replies",
       client,
     );
   }

@@ -296,7 +296,7 @@ export class BackPressure {
   onTick(nowMs: number): void {
     const { session, memory } = this.#connection;
     const reason = this.#reason;
-    assert(reason === null || this.#isWaitCertainToEnd(reason), "a connection's wait is certain to end");
+    assert(reason === null || this.#isWaitCertainToEnd(reason), "a connection never waits indefinitely");
     if (reason === null || reason === "end" || session === null) return;
     if (this.waitsForServer || memory.progressMs > session.heardMs) session.heardMs = nowMs;
   }
@@ -372,7 +372,7 @@ export class BackPressure {
     for (const name of queueNames) {
       assert(
         queues[name].has(this) === named.includes(name),
-        "a connection is in the queues for its wait reason",
+        "a connection is in exactly the queues that match its wait reason",
       );
     }
     if (reason !== null) this.#splitter.stop();

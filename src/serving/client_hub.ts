@@ -222,7 +222,7 @@ export class ClientHub implements DatabaseEffects {
   onPause(ms: number): void {
     this.workers?.onPause(ms);
     if (ms <= timeouts.health.longPauseMs) return;
-    this.#options.logger.warn("The process did not run for some time; no session expires because of that", {
+    this.#options.logger.warn("The process was paused; the pause will not cause sessions to expire", {
       ms: Math.round(ms),
     });
     this.turn.readClock();

@@ -282,7 +282,7 @@ export class ClientSessions {
     for (const id of orphans) {
       if (looksLikeTtl(id)) {
         logger.warn(
-          "TTL znodes of another server look like ephemerals without a session here. They are kept; set extendedTypesEnabled=true on every server",
+          "TTL znodes created on another server look like orphaned ephemerals to this server. They are kept; set extendedTypesEnabled=true on every server",
           { owner: sessionIdToHex(id), znodes: tree.ephemerals.refsOf(id).size },
         );
         continue;

@@ -40,7 +40,7 @@ export class ReadOnlyRole implements Role {
   }
 
   sync(): void {
-    assert(false, "a read-only server refuses sync earlier");
+    assert(false, "sync is refused before it reaches the read-only role");
   }
 
   onTurnEnd(): void {}

@@ -267,7 +267,7 @@ export class SessionLeases {
     this.#lateRenewals = this.#waiting.size === 0 || this.#host.role === null ? 0 : this.#lateRenewals + 1;
     if (this.#lateRenewals !== 2) return;
     this.#options.logger.warn(
-      "Replies wait until the leader and a quorum confirm their sessions. Check the leader and the network between the servers, or use longer session timeouts",
+      "Replies are delayed until the leader and a quorum confirm the clients' sessions. Check the leader and the network between the servers, or use longer session timeouts",
       { clients: this.#waiting.size },
     );
   }

@@ -185,7 +185,7 @@ export class SessionTracker {
    * unless its client is heard before.
    */
   retryClosing(session: Session, nowMs: number): void {
-    assert(session.closing, "only the close of a closing session is retried");
+    assert(session.closing, "a close is retried only while the session is closing");
     session.closing = false;
     session.heardMs = session.retriedMs = nowMs - session.timeoutMs;
     this.#moveToBucket(session);

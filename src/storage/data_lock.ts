@@ -25,7 +25,7 @@ export interface LockHolder {
 export type SystemLock = DataLock | "taken" | keyof typeof missingLocks;
 
 export const missingLockWarning =
-  "The system does not lock the data directory, so a server in another container could use it at the same time";
+  "The operating system cannot lock the data directory, so a server in another container could use it at the same time";
 
 /** Reasons why the operating system's lock is unavailable, which leaves only the lock file. */
 export const missingLocks = {

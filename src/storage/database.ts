@@ -489,7 +489,7 @@ export class Database {
 
   /** Queues a TRUNC or SNAP behind the pending txns, and sets {@link isChanging} until it ends. */
   #queueTruncOrSnap<Result>(makeWork: (old: OldData) => DiskWork<Result>, done: WorkDone<Result>): void {
-    assert(this.#use.name === "idle", "a leader changes data only before clients are served");
+    assert(this.#use.name === "idle", "a TRUNC or SNAP begins only while the database is idle");
     const old = { summary: this.summary, damage: this.#damage };
     this.#use = { name: "changing", old };
     this.#queueLogStep(makeWork(old), (error, result) => {
@@ -527,7 +527,7 @@ export class Database {
 
   /** Aborts any snapshot that is being written. Must be called before a leader's tree is loaded. */
   beginReceiving(): void {
-    assert(this.#use.name === "idle", "a leader's tree arrives only before clients are served");
+    assert(this.#use.name === "idle", "a leader's tree is received only while the database is idle");
     this.#truncAndSnap.stopSnapshots();
   }
 

@@ -251,7 +251,7 @@ export class TruncAndSnap {
       ? findLostTxns(summary, data)
       : null;
     if (lost === null) return;
-    logger.error("Txns that this server had are discarded by an operator's decision", {
+    logger.error("Some of this server's txns are discarded because of an operator's decision", {
       after: `0x${zxidToHex(lost.after)}`,
       upTo: `0x${zxidToHex(lost.upTo)}`,
       oldFiles,

@@ -193,7 +193,7 @@ export class CellPages {
     const { cellBytes } = sizeClass;
     const fresh = this.#pageFresh[page];
     for (let cell = 0; this.#pageUsed[page] > 0; cell++) {
-      assert(cell < fresh, "a page's count of live cells is right");
+      assert(cell < fresh, "a page's live cell count matches its contents");
       const at = cell * cellBytes;
       if (this.#views[page].getInt32(at + this.#freeFlagAt, true) === freeFlag) continue;
       const to = this.#allocateInClass(sizeClass);

@@ -401,7 +401,7 @@ export class TreeSnapshotLoader {
       throw new JuteError(`a snapshot lacks the parent of ${this.#decodePath(path, length)}`);
     }
     if (store.findHashed(hash, bytes, path, length) !== noZnode) {
-      throw new JuteError(`a snapshot has ${this.#decodePath(path, length)} twice`);
+      throw new JuteError(`a snapshot contains ${this.#decodePath(path, length)} twice`);
     }
     return parent;
   }

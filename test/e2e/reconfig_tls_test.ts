@@ -43,7 +43,7 @@ test("an observer gets a vote, opens a port without TLS, and closes it again", a
   await logs(1, `server.3 opens port ${plain} for clients without TLS`);
   await logs(3, "The client port has moved");
   await add(line(3));
-  await logs(3, "The client port without TLS is closed");
+  await logs(3, "Closed the plaintext client port");
   expect(await findConnectionProblem("127.0.0.1", plain, untilMaxMs)).toBe("nothing listens there");
   await Promise.all(servers.map((server) => server.stop()));
 });

@@ -97,7 +97,7 @@ test("one backup in two epochs is one history, and a forgotten server says what 
   await ensemble.start(3);
   for (const id of [1, 2, 3]) await expectZnodes(id, "a", "b");
   expect(ensemble.member(3).log()).toMatch(
-    /are discarded by an operator's decision.*0x1\w{8}.*version-2\.replaced-/,
+    /are discarded because of an operator's decision.*0x1\w{8}.*version-2\.replaced-/,
   );
 });
 
@@ -192,7 +192,7 @@ test("the advice to move another history away can be followed again and again", 
     await ensemble.start(1, 2);
     await create(1, `/${name}`);
     start(3);
-    const [, command] = /`(mv .*)`/.exec(await advice(3, "another history"))!;
+    const [, command] = /`(mv .*)`/.exec(await advice(3, "the history differs"))!;
     await down(3);
     runProcessSync(["sh", "-c", command], { mustSucceed: true });
     await ensemble.start(3);
@@ -220,7 +220,7 @@ test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and 
   await ensemble.start(1, 2, 3);
   await until(
     "the mirror to refuse",
-    () => mirror.err.includes("the copy stays as it is") || undefined,
+    () => mirror.err.includes("the copy is left unchanged") || undefined,
     60_000,
   );
   const listed = await until("the copy to be readable", async () => {
@@ -310,7 +310,7 @@ test("the others stop serving when they meet the server that went on alone, with
   await ensemble.start(2, 3);
   await create(2, "/b");
   start(1);
-  await advice(2, "lacks this server");
+  await advice(2, "omits this server");
   await expectZnodes(1, "a");
   expect(await zoon("status", "-s", ensemble.connectString)).toMatchObject({
     out: expect.stringContaining(`${ensemble.member(1).address} leads`),

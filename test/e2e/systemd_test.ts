@@ -75,7 +75,7 @@ test.skipIf(!hasPython || Bun.which("systemd-notify") === null)(
     await logged(run, 'reason="bun:ffi is not available');
     const doctor = startZoon(["doctor", zooCfg]);
     await doctor.ended;
-    expect(doctor.out).toContain("The system does not lock the data directory");
+    expect(doctor.out).toContain("The operating system cannot lock the data directory");
     expect(await run.stop("SIGTERM")).toMatchObject({ code: 0 });
   },
 );

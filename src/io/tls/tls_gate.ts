@@ -118,7 +118,7 @@ export class TlsGate {
     raw.data = makePendingSocketHandlers((bytes) => {
       isQuiet = isProbe(bytes);
       if (bytes[0] !== handshakeRecord) {
-        if (use === "required") return refuse(`${this.#other} does not speak TLS, and this port does`);
+        if (use === "required") return refuse(`${this.#other} does not speak TLS, but this port requires it`);
         done();
         return BunSocket.open(raw, address, port, accept).onRawData(bytes);
       }

@@ -204,7 +204,7 @@ export class TlsIdentity {
           ? []
           : [{ what: "The last trusted CA certificate", path: trustStore!.path, endsMs: trustedEndMs }]),
         ...revoked.flatMap(({ nextUpdateMs: endsMs }) =>
-          endsMs === undefined ? [] : [{ what: "A list of revoked certificates", path: revokedPath!, endsMs }]
+          endsMs === undefined ? [] : [{ what: "A certificate revocation list", path: revokedPath!, endsMs }]
         ),
       ]);
       return {
@@ -228,7 +228,7 @@ export class TlsIdentity {
     if (missing.length === 0) return;
     this.#logger.warn(
       "Certificates will be refused: with a revocation list, the trust store needs every authority up to the root, " +
-        "and each authority needs a list",
+        "and each authority needs its own revocation list",
       { path: this.#config.trustStore!.path, missing: missing.slice(0, namesMax).join("; ") },
     );
   }

@@ -65,7 +65,7 @@ export class ElectionListeners {
         if (failure.code !== noAddress) {
           throw new ListenError(
             failure.code,
-            `${failure.message}; this is the election port, tried ${attempt} times`,
+            `${failure.message}; gave up on the election port after attempt ${attempt}`,
             failure.address,
           );
         }

@@ -228,7 +228,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   finish(): void {
     const { database } = this.#options;
     const { tree } = database;
-    assert(this.hasEnded, "a leadership has ended before the rest of the log is applied");
+    assert(this.hasEnded, "the rest of the log is applied only after leadership has ended");
     this.role?.finish(database);
     // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
     // votes with its log.

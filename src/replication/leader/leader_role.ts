@@ -435,7 +435,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * after a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
    */
   finish(database: Pick<Database, "cacheCommittedTxn" | "snapshots">): void {
-    assert(!this.#isApplying, "a leadership never ends while a txn is being applied");
+    assert(!this.#isApplying, "leadership never ends while a txn is being applied");
     this.#isApplying = true;
     for (; this.#batchCount > 0; this.#batchCount--) this.#proposals.pop();
     // A snapshot in progress would contain txns that may be truncated later, under an older zxid.

@@ -250,7 +250,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   /** Makes the tree equal to the log. See {@link LearnerRole.finish}. */
   finish(): void {
-    assert(this.#hasEnded, "a follower has disconnected before the rest of the log is applied");
+    assert(this.#hasEnded, "the rest of the log is applied only after the follower has disconnected");
     this.#sync.finish(this.#role);
   }
 

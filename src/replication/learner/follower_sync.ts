@@ -164,7 +164,10 @@ export class FollowerSync implements LearnerSyncEffects {
     const { database, membership } = this.#options;
     const state = this.#state;
     assert(!database.isChanging, "a TRUNC or SNAP is complete on disk before the tree is used");
-    assert((role !== null) === (state.name === "serving"), "a role exists from UPTODATE on");
+    assert(
+      (role !== null) === (state.name === "serving"),
+      "the role exists if and only if the learner is serving",
+    );
     if (this.takesSnapshot || state.name === "truncating") {
       database.reload();
       return membership.onTreeLoaded();
@@ -199,7 +202,7 @@ export class FollowerSync implements LearnerSyncEffects {
 
   beginEpoch(epoch: number, { data }: ToldData): void {
     const { name } = this.#state;
-    assert(name === "equal" || name === "logging", "the log gets the leader's txns before its epoch");
+    assert(name === "equal" || name === "logging", "the leader's txns are logged before its epoch is saved");
     if (data !== undefined) this.#options.database.adoptHistory(data);
     this.#saveEpoch("currentEpoch", epoch);
   }
@@ -226,7 +229,7 @@ export class FollowerSync implements LearnerSyncEffects {
     log.add({
       onEnd: (error) => {
         this.#onWritten(error);
-        assert(error === null || this.#host.hasEnded(), "no ack follows a write that has failed");
+        assert(error === null || this.#host.hasEnded(), "a failed write ends the role, so no ack follows it");
         if (this.#waiting === waiting && waiting.delete(step)) this.#runStep(step);
       },
     });

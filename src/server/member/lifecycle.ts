@@ -172,7 +172,7 @@ export class Lifecycle {
         return [{ kind: "set eligibility", ineligible: this.#ineligibleReason }];
       case "joining":
         return facts.ackWaitMs >= timeouts.join.ownDiskMs && facts.isLeaderEstablished
-          ? [{ kind: "join without disk" }]
+          ? [{ kind: "stop waiting for disk" }]
           : [];
       case "following":
         return [{ kind: "tell health", isSick: facts.isSick }];

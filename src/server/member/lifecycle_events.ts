@@ -37,7 +37,7 @@ export type Effect =
   | { readonly kind: "join elected" }
   | { readonly kind: "join designated"; readonly designated: DesignatedLeader }
   /** See `FollowerPeer.joinWithoutDisk`. */
-  | { readonly kind: "join without disk" }
+  | { readonly kind: "stop waiting for disk" }
   /** Tells the leader whether this server is sick. The leader prefers a healthy successor. */
   | { readonly kind: "tell health"; readonly isSick: boolean }
   /** Tells the operator whether the quorum port can be reached. */

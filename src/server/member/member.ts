@@ -197,7 +197,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
         return this.#join();
       case "join designated":
         return this.#joinDesignated(effect.designated);
-      case "join without disk":
+      case "stop waiting for disk":
         return learner!.joinWithoutDisk();
       case "tell health":
         return learner!.reportSickness(effect.isSick);
@@ -307,7 +307,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const { hub, database, world: { clock, trace } } = this.core;
     const [state, vote] = [this.#election.state, this.#election.vote!];
     assert(this.peer === null, "the last role has ended, and the whole log is applied");
-    assert(state !== "LEADING" || !database.log.isBusy, "a leader begins with exactly the txns on its disk");
+    assert(state !== "LEADING" || !database.log.isBusy, "a new leader has no log writes pending");
     hub.turn.begin();
     this.readOnly.end();
     trace?.({ kind: "state", state, leader: vote.leader });

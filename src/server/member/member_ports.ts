@@ -76,7 +76,7 @@ export class MemberPorts {
     this.#client = client;
     if (client?.host === before?.host && client?.port === before?.port) return;
     await core.ports.listen(client);
-    if (client === undefined) logger.info("The client port without TLS is closed", { port: before!.port });
+    if (client === undefined) logger.info("Closed the plaintext client port", { port: before!.port });
     else logger.info("The client port has moved", { address: client.host, port: client.port });
   }
 }

@@ -170,7 +170,7 @@ export class Mirror extends Replica<FollowerPeer> {
         ? ""
         : `an Apache leader may just have a gap in its txn log: restart it with the JVM flag ${snapshotOnlyFlag}. Otherwise: `;
       this.core.world.logger.error(
-        "The ensemble lacks committed txns that this copy has, so the copy stays as it is",
+        "The ensemble lacks committed txns that this copy has, so the copy is left unchanged",
         {
           reason,
           next:

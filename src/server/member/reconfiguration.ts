@@ -230,7 +230,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     const isObserver = this.#members.own?.observer ?? (before === undefined && wasObserver);
     if (designatedLeader === this.#host.leaderId && isObserver === wasObserver) return;
     const next = designatedLeader >= 0 ? { leader: designatedLeader } : undefined;
-    this.#host.scheduleEnd("a reconfiguration changed the leader, or whether this server votes", next);
+    this.#host.scheduleEnd("a reconfiguration changed the leader or this server's voting status", next);
   }
 
   #commit(membership: Membership | null): void {

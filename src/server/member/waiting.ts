@@ -118,7 +118,7 @@ export class Waiting {
         `the leader, ${server}, tells this server to truncate committed txns. Apache does that if its txn log has a gap`,
       next:
         `stop ${server}, and start it again with the JVM flag ${snapshotOnlyFlag}. If this server still does not ` +
-        `join, the other servers have another history: ${moveAway}`,
+        `join, the history differs on the other servers: ${moveAway}`,
     };
   }
 
@@ -131,7 +131,7 @@ export class Waiting {
     if (running.length > 0) {
       const found = running.map(({ id, address }) => `server ${id} accepts connections at ${address}`);
       const check =
-        "check the election ports, in the firewall and in the server.N lines, and look for a frozen " +
+        "check the election ports in the firewall and in the server.N lines, and look for a frozen " +
         `process: ${found.join(", and ")}`;
       return [...start, check].join(". Also ");
     }
@@ -238,7 +238,7 @@ export class Waiting {
             path(`${parentOf(directory)}/${kept}`, `DATADIR/${kept}`)
           }`
         );
-        return `to give up the data of ${where} and use that of the others, stop ${where}, ${
+        return `to give up the data of ${where} and use the other servers' data, stop ${where}, ${
           run([...new Set(moves)].join(" && "))
         }, and start it. To keep that data instead, save it with zoon backup save, and restore that on all servers`;
       }
@@ -255,10 +255,10 @@ const reasons: Readonly<Record<Advice["cause"], (servers: string) => string>> = 
   "lost data": () =>
     "all voters are connected, but none has intact data with all txns that may have been committed",
   "other history": (servers) =>
-    `there is another history on ${servers}, so one side would lose committed txns. No data is replaced`,
-  "not a member": (servers) => `${servers} has a leader, and its list of members lacks this server`,
+    `the history differs on ${servers}, so one side would lose committed txns. No data is replaced`,
+  "not a member": (servers) => `${servers} has a leader, but its member list omits this server`,
   "left behind": (servers) =>
-    `an operator has let ${servers} continue with a list of members that lacks this server`,
+    `an operator has let ${servers} continue with a member list that omits this server`,
   election: () => "it is in an election, or is receiving the leader's data. If this persists, see its log",
 };
 
@@ -268,7 +268,7 @@ function describeData(
   problem: string | undefined,
 ): string {
   if (state === "empty") return "an empty disk";
-  const readable = zxid === 0 ? "without a txn" : `up to txn 0x${zxidToHex(zxid)}`;
+  const readable = zxid === 0 ? "with no txns" : `up to txn 0x${zxidToHex(zxid)}`;
   if (state === "whole") {
     return `whole data ${readable}${
       isAcceptedKnown ? "" : ", and an acceptedEpoch that is missing or damaged"

@@ -96,7 +96,7 @@ export class EpochRecord {
   }
 
   #setEpochs(epochs: Epochs): void {
-    assert(epochs.currentEpoch <= epochs.acceptedEpoch, "a server has accepted its current epoch");
+    assert(epochs.currentEpoch <= epochs.acceptedEpoch, "currentEpoch never exceeds acceptedEpoch");
     this.#epochs = epochs;
   }
 

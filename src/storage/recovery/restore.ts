@@ -103,7 +103,7 @@ export function applyOperatorDecision(
   const from = tree.lastProcessedZxid;
   const epoch = Math.max(epochOf(from), ...seen.map((old) => old.epoch)) + epochsAhead;
   if (epoch > epochMax) {
-    throw new RecoveryError(`the epoch of this data is too high: ${epoch} of ${epochMax}`);
+    throw new RecoveryError(`the epoch of this data is too high: ${epoch} (the maximum is ${epochMax})`);
   }
   const newest = seen.reduce((one, other) => other.zxid > one.zxid ? other : one);
   // A backup has no history, so it supersedes no txns: another ensemble may have used the same zxids.

@@ -86,7 +86,8 @@ export class SnapshotKeeper {
       const fields = { zxid: `0x${zxidToHex(zxid)}`, bytes, ms: Math.round(clock.monotonicMs() - beganMs) };
       if (isWhole) logger.info("A snapshot was sent to a client of the HTTP port", fields);
       else {
-        const reason = "the tree changed faster than the client read; try again over a faster link";
+        const reason =
+          "the tree changed faster than the client could download it; try again over a faster link";
         logger.warn("A snapshot was not sent completely", { ...fields, ...begun.isTooSlow && { reason } });
       }
     }, this.#options.budget.linkQueueBytesMax);

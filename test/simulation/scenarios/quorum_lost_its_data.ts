@@ -48,7 +48,7 @@ export const quorumLostItsData: Scenario = {
     stage.expect(!three.isServing, "the server with the old data serves");
     client.create("/after", "4");
     stage.expect(stage.client(two).read("/new0") === "3", "what was written is lost");
-    const says = [...reasons].some((reason) => String(reason).includes("there is another history"));
+    const says = [...reasons].some((reason) => String(reason).includes("the history differs"));
     stage.expect(
       says,
       `the server with the old data does not say why it stays out, but: ${[...reasons].join("; ")}`,

@@ -266,7 +266,7 @@ test.each(
       "trunc",
       "it ordered this server to truncate the log to 0x400000002, but the txns up to 0x400000003 are committed",
     ],
-    ["diff", "its history does not contain the data here"],
+    ["diff", "its history does not contain this server's data"],
   ] as const,
 )("a follower refuses a %s from Apache's leader that lacks committed txns", (kind, reason) => {
   const state = { isObserver: false, acceptedEpoch: 4, currentEpoch: 4, wantsSnapshot: false };

@@ -159,7 +159,7 @@ describe("a server with TLS", () => {
     const { port, ended } = await listen(secure.network);
     await say(plain, port);
     await say(secure.network, port);
-    expect(secure.refused).toEqual(["the other server does not speak TLS, and this port does"]);
+    expect(secure.refused).toEqual(["the other server does not speak TLS, but this port requires it"]);
     expect(await ended(1)).toEqual(["hello"]);
     const listener = await plain.listen("127.0.0.1", 0, (socket) => {
       socket.end();

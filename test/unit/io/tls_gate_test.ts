@@ -136,7 +136,7 @@ describe("a port with TLS", () => {
   test("refuses a client that does not speak TLS, unless both are allowed", async () => {
     const secure = await serveEcho(configOf());
     expect(await exchange(secure.port, "ruok")).toBe("");
-    expect(secure.refused[0].reason).toBe("the client does not speak TLS, and this port does");
+    expect(secure.refused[0].reason).toBe("the client does not speak TLS, but this port requires it");
     const both = await serveEcho(configOf(), "optional");
     expect(await exchange(both.port, "ruok")).toBe("ruok");
     expect(await exchange(both.port, "hello", client)).toBe("hello");

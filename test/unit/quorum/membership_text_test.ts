@@ -65,7 +65,7 @@ describe("parseMembershipText()", () => {
     const [text, complaint] of [
       ["", "no servers are listed"],
       ["version=5", "no servers are listed"],
-      ["server.1=a:1:2:observer", "observers need participants"],
+      ["server.1=a:1:2:observer", "only observers are listed; at least one participant is required"],
       ["server.1=a:1:2\nversion=xyz", "version=xyz must be a hexadecimal number, the zxid of the change"],
       ["server.1=a:1:2\nversion=", "version= must be a hexadecimal number, the zxid of the change"],
       ["server.1=a:1:2\nversion=-1", "version=-1 must be a hexadecimal number, the zxid of the change"],

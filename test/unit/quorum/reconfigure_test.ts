@@ -175,7 +175,7 @@ describe("a whole new membership", () => {
   for (
     const [newMembers, reason] of [
       ["", "no servers are listed"],
-      ["server.1=a:1:2:observer", "observers need participants"],
+      ["server.1=a:1:2:observer", "only observers are listed; at least one participant is required"],
       ["server.1=a:1:2,tickTime=5", "tickTime is not a membership key"],
       ["server.1=a:1:2", "it would leave 1 voter, and 2 are needed"],
       [

@@ -301,7 +301,7 @@ describe("listening", () => {
     await world.pass(2000);
     await expectFailure(
       listening,
-      "Cannot listen on host1:3001: the port is in use; this is the election port, tried 3 times",
+      "Cannot listen on host1:3001: the port is in use; gave up on the election port after attempt 3",
     );
   });
 

@@ -80,7 +80,7 @@ const table: [title: string, state: Step[], event: Step, nextStateAndEffects: st
   ["a winner does not resign over its disk", winner, { ...check, afterMs: 9000, isSick: true, disk: "busy" }, "joining"],
   ["an ack that may count waits for the disk", learner, { ...check, ackWaitMs: 9000 }, "joining"],
   ["a quick disk is waited for", learner, { ...check, ackWaitMs: 199, isLeaderEstablished: true }, "joining"],
-  ["a slow one is not", learner, { ...check, ackWaitMs: 200, isLeaderEstablished: true }, "joining; join without disk"],
+  ["a slow one is not", learner, { ...check, ackWaitMs: 200, isLeaderEstablished: true }, "joining; stop waiting for disk"],
   ["nobody reaches a winner", winner, { ...end, afterMs: 1000, hadQuorum: false }, "leaving; report port false; leave"],
   ["a winner that gives up at once proves nothing", winner, { ...end, hadQuorum: false }, "leaving; leave"],
   ["an unreachable server is ineligible", unreachable, check, "looking; look unreachable"],

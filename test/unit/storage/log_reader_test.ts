@@ -43,7 +43,7 @@ function refusal(disk: MemoryDisk, fromZxid = 0): CorruptLogError {
 }
 
 const interrupted =
-  "warn A txn log ends within a write that a crash interrupted: the write was never acknowledged";
+  "warn A txn log ends with a partial write left by a crash: the write was never acknowledged";
 
 const lengthOf = (zxid: number) => record(entryFor(zxid)).length;
 

@@ -259,7 +259,7 @@ describe("bad snapshots", () => {
       build((w) => ["", "a"].forEach((path) => znode(w, path))),
       "lacks the parent of a",
     ],
-    ["a znode twice", build((w) => ["", "/a", "/a"].forEach((path) => znode(w, path))), "has /a twice"],
+    ["a znode twice", build((w) => ["", "/a", "/a"].forEach((path) => znode(w, path))), "contains /a twice"],
     ["two roots", build((w) => ["", ""].forEach((path) => znode(w, path))), "two roots"],
     ["no root", build((w) => w.string("/")), "no root"],
     ["a null path", build((w) => znode(w, null)), "null"],
