@@ -126,7 +126,12 @@ export class HostNames {
       tried.add(addresses[0]);
       try {
         // Split the remaining time evenly, so that one unresponsive address cannot use all of it.
-        return await this.#connectUnlessMoved(host, addresses[0], leftMs() / addresses.length, connect);
+        return await this.#connectUnlessAddressChanges(
+          host,
+          addresses[0],
+          leftMs() / addresses.length,
+          connect,
+        );
       } catch (error) {
         failures.push(error as Error);
       }
@@ -141,7 +146,7 @@ export class HostNames {
     throw new Error(`Cannot connect to ${formatHostAndPort(host, port)}: the DNS lookup failed: ${problem}`);
   }
 
-  async #connectUnlessMoved<Connection>(
+  async #connectUnlessAddressChanges<Connection>(
     host: string,
     address: string,
     timeoutMs: number,

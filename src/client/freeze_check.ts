@@ -95,11 +95,11 @@ export class FreezeCheck {
     // If this process was paused, answers may be waiting in its sockets. Read them first.
     const timer = this.#timer = this.#clock.setTimer(Math.ceil(delayMs), () =>
       this.#clock.endOfTurn(() => {
-        if (this.#timer === timer) this.#onTime(dueMs);
+        if (this.#timer === timer) this.#onDeadline(dueMs);
       }));
   }
 
-  #onTime(dueMs: number): void {
+  #onDeadline(dueMs: number): void {
     this.#timer = null;
     if (!this.#host.awaitsReply()) return;
     const nowMs = this.#clock.monotonicMs();

@@ -427,12 +427,12 @@ export class SessionLink implements SessionEffects {
    */
   readonly #onTimer = (): void => {
     this.#timer = null;
-    this.environment.clock.endOfTurn(this.#onTime);
+    this.environment.clock.endOfTurn(this.#onDeadline);
   };
 
-  readonly #onTime = (): void => {
+  readonly #onDeadline = (): void => {
     this.drive((machine, nowMs) => {
-      machine.onTime(nowMs);
+      machine.onDeadline(nowMs);
       this.pipe.failExpiredRequests(nowMs);
     });
   };

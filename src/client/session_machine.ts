@@ -247,7 +247,7 @@ export class SessionMachine {
     this.#startAttempt(nowMs);
   }
 
-  /** When to call `onTime`, in monotonic ms. Earlier calls do no harm. */
+  /** When to call `onDeadline`, in monotonic ms. Earlier calls do no harm. */
   nextDeadlineMs(): number {
     switch (this.#phase) {
       case "searching":
@@ -265,9 +265,9 @@ export class SessionMachine {
    * Call this when the time of the next step has come: to connect, send a ping, drop a silent connection or
    * expire the session.
    */
-  onTime(nowMs: number): void {
-    if (this.#phase === "searching") this.#onTimeSearching(nowMs);
-    else if (this.#phase === "established") this.#onTimeEstablished(nowMs);
+  onDeadline(nowMs: number): void {
+    if (this.#phase === "searching") this.#onDeadlineSearching(nowMs);
+    else if (this.#phase === "established") this.#onDeadlineEstablished(nowMs);
     else if (this.#phase === "closing" && nowMs >= this.#closeEndMs) this.#terminate("closed", null);
   }
 
@@ -424,7 +424,7 @@ export class SessionMachine {
     this.#effects.sendClose();
   }
 
-  #onTimeSearching(nowMs: number): void {
+  #onDeadlineSearching(nowMs: number): void {
     if (nowMs >= this.#expiryMs()) return this.#expireLocally(nowMs);
     const late = this.#attempts.find(({ endMs }) => nowMs >= endMs);
     if (late !== undefined) {
@@ -435,7 +435,7 @@ export class SessionMachine {
     }
   }
 
-  #onTimeEstablished(nowMs: number): void {
+  #onDeadlineEstablished(nowMs: number): void {
     if (nowMs >= this.#readDeadlineMs()) {
       this.#effects.hangUp(this.#last!);
       const silenceMs = Math.round(nowMs - this.#heardAtMs);

@@ -94,7 +94,7 @@ export class ClientMemory {
     return queue === "replyMemory" ? this.replies < this.largeRepliesMax : this.kernel < this.#kernelMax;
   }
 
-  /** The bytes of replies and their limit: in this process or in the kernel, whichever is fuller. */
+  /** Unsent reply bytes and their limit, for this process or the kernel: whichever is nearer its limit. */
   get replyLevel(): [used: number, max: number] {
     const { replies, largeRepliesMax, kernel } = this;
     const kernelMax = this.#kernelMax;

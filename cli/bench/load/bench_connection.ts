@@ -256,7 +256,7 @@ export class BenchConnection {
   }
 
   /** Call a few times per second: sends pings, and disconnects from silent servers. */
-  onTime(nowMs: number): void {
+  onInterval(nowMs: number): void {
     switch (this.#state) {
       case "dialling":
       case "opening":

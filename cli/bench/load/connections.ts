@@ -42,7 +42,7 @@ export class Connections {
     let [missing, readyMs] = [all.length, performance.now()];
     this.#timer = setInterval(() => {
       const nowMs = performance.now();
-      for (const connection of all) connection.onTime(nowMs);
+      for (const connection of all) connection.onInterval(nowMs);
       if (missing === 0 || nowMs - readyMs < timeoutMs) return;
       const count = `${missing} of ${all.length} connections have no session`;
       const hint = "servers limit connections per address with maxClientCnxns: 60 by default, 0 for no limit";

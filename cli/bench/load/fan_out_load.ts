@@ -62,10 +62,10 @@ export class FanOutLoad extends WatchLoad {
     super.onPeerCue(cue);
   }
 
-  protected override onTime(nowMs: number): void {
+  protected override onInterval(nowMs: number): void {
     if (nowMs - this.#roundMs > roundMaxMs) this.#onFailed("OPERATIONTIMEOUT");
     this.begin();
-    super.onTime(nowMs);
+    super.onInterval(nowMs);
   }
 
   protected override oldestPendingMs(): number {

@@ -97,7 +97,7 @@ export abstract class Load implements Worker {
   /** Called when the phase changes to "measuring" or "draining". */
   protected onPhase(_atMs: number): void {}
   /** Called every 100 ms. */
-  protected onTime(_nowMs: number): void {}
+  protected onInterval(_nowMs: number): void {}
 
   connect(): Promise<void> {
     return this.#connections.connect(this.diskWaitMs);
@@ -284,7 +284,7 @@ export abstract class Load implements Worker {
     this.#timerMs = nowMs;
     this.#quietMs += timerMs;
     if (this.phase === "draining") this.drainedMs += timerMs;
-    this.onTime(nowMs);
+    this.onInterval(nowMs);
     const [quietMs, drainedMs] = [this.#quietMs - this.diskWaitMs, this.drainedMs - this.diskWaitMs];
     if (this.phase === "draining" && (quietMs > drainQuietMs || drainedMs > drainMaxMs)) this.stop();
     else if (this.share.ops !== null && quietMs > quietMaxMs) {

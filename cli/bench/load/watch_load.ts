@@ -61,7 +61,7 @@ export class WatchLoad extends Load implements ConnectionHost {
 
   protected begin(): void {}
 
-  protected override onTime(_nowMs: number): void {
+  protected override onInterval(_nowMs: number): void {
     this.#watch();
   }
 

@@ -2,7 +2,7 @@
  * Creates znodes below parents whose ACL does not allow it, such as those of another user.
  *
  * ZooKeeper checks the parent's ACL for each new child, and a transaction cannot change ACLs. So a new parent
- * first gets its ACL and more entries, which give all rights to this client alone. They are removed once all
+ * first gets its ACL plus temporary entries, which give all rights to this client alone. They are removed once all
  * children are there. Others never have more rights than the ACL gives them.
  *
  * The entries name the logins of this client. If it has none, it gets {@link loadOwnLogin}: an entry for its
@@ -87,7 +87,7 @@ export class LimitedParents {
   /**
    * True if this client can read these znodes under their final ACLs, and create and delete their children.
    *
-   * @param extendedPath A znode with the additional entries. Only they tell the ids of this client.
+   * @param extendedPath A znode with the temporary ACL entries. Only they tell the ids of this client.
    */
   async keepsAccess(extendedPath: string, sources: readonly Source[]): Promise<boolean> {
     const ids = listOwnEntries((await this.#client.getAcl(extendedPath)).acl);
@@ -98,7 +98,7 @@ export class LimitedParents {
 
   /**
    * True if an apply with a login of this client was interrupted. A server tells a client its user name but
-   * not its hash. So the proof is an ACL in which only the ids of the additional entries can have let it in.
+   * not its hash. So the proof is an ACL in which only the ids of the temporary ACL entries can have let it in.
    *
    * @param acls Those that this client could read.
    */
@@ -119,7 +119,7 @@ export class LimitedParents {
     return (await this.#readLogins())?.filter(({ user }) => user !== ownUser) ?? null;
   }
 
-  /** @returns The logins that this client will have while it writes the additional entries. */
+  /** @returns The logins that this client will have while it writes the temporary ACL entries. */
   async predictLogins(): Promise<Logins> {
     const logins = await this.#readLogins();
     return logins?.length === 0 ? [{ scheme: "digest", user: ownUser }] : logins;

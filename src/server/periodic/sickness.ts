@@ -35,7 +35,7 @@ export class Sickness {
   /** The current sickness, the most serious if there are several; undefined while this server is healthy. */
   get status(): SicknessStatus | undefined {
     const { fsyncs, database } = this.#options;
-    // Other files delay txns only while the log runs a queued operation, such as writing a new epoch.
+    // A slow fsync of another file delays txns only if the log waits for it, as for a new epoch file.
     const slow = database.log.hasSteps ? fsyncs.slow : fsyncs.slowLog;
     // Slow commits mean that all disks are slow. This server then does not count as behind.
     const isBehind = database.isTreeAhead && !this.#commits.isSlow;

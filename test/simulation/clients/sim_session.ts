@@ -442,7 +442,7 @@ export class SimSession implements SessionEffects, FrameHandler {
     if (dueMs === Infinity) return;
     this.#timer = this.#process.setTimer(Math.max(dueMs - this.#nowMs, 0), () => {
       if (!this.#quirks.hasReadTimeout && this.isEstablished) this.machine.onHeard(this.#nowMs);
-      this.machine.onTime(this.#nowMs);
+      this.machine.onDeadline(this.#nowMs);
       this.#arm();
     });
   }

@@ -26,7 +26,7 @@ describe("a key that demands protection which Zoon lacks", () => {
   test("stops the start as a JVM flag, too", () => {
     const environment = { JVMFLAGS: "-Xmx1g -Dzookeeper.ssl.ocsp=true" };
     expect(refusal({ cfg: minimal, environment })).toStartWith(
-      "JVMFLAGS: zookeeper.ssl.ocsp=true asks for a check",
+      "JVMFLAGS: zookeeper.ssl.ocsp=true asks for OCSP certificate checks",
     );
   });
 

@@ -46,8 +46,8 @@ test("a reconnect passes a server that hangs within a quarter of a second, where
   await until(() => first.open());
   const openedMs = await until(() => again.open().then(greeted.resolve));
   await until(() => again.drop());
-  first.onTime(beganMs + 3_000);
-  again.onTime(performance.now() + 2 * openedMs + 250);
+  first.onInterval(beganMs + 3_000);
+  again.onInterval(performance.now() + 2 * openedMs + 250);
   expect([first.serverIndex, again.serverIndex]).toEqual([1, 0]);
   for (const connection of [first, again]) connection.abandon();
 });
