@@ -53,6 +53,8 @@ function onSystemCopy(script: string) {
     mount --rbind /dev /mnt/system/dev
     cd /mnt/system
     rm -rf etc/zookeeper etc/alternatives/zookeeper-conf var/lib/dpkg/alternatives/zookeeper-conf
+    # Otherwise each installation would index all manual pages of this machine.
+    rm -f var/lib/man-db/auto-update
     exec chroot /mnt/system sh -ec "$0"`;
   const { code, out, err } = runProcessSync(["unshare", "--mount", "sh", "-ec", prepare, script], {
     env: { LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
