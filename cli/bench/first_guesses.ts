@@ -59,6 +59,6 @@ export class CommandWithHints extends Command {
       ? "--against"
       : undefined;
     return flag &&
-      `name the servers after ${flag}. Use: ${line(words.toSpliced(words.indexOf(excess[0]), 0, flag))}`;
+      `put the servers after ${flag}. Use: ${line(words.toSpliced(words.indexOf(excess[0]), 0, flag))}`;
   }
 }

@@ -8,7 +8,7 @@ import { findStorage } from "../lib/server_files/server_storage.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { LineOutput } from "../lib/kit/output.ts";
 import { getOwnCommand } from "../lib/kit/self.ts";
-import { loadBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
+import { loadTreeBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
 import { listZnodes } from "../lib/subtrees/tree_znodes.ts";
 import { readErrorMessages } from "./log_search.ts";
 import type { ServerFiles } from "./znode_history.ts";
@@ -36,7 +36,7 @@ const line = z.object({
  */
 export function printDeletedSubtree(path: string, { logs, snapshots }: ServerFiles): void {
   const dirs = { logs: findStorage(logs).dirs.logs, snapshots: findStorage(snapshots).dirs.snapshots };
-  const found = loadBeforeDeletion({ disk: nodeDisk, dirs }, path);
+  const found = loadTreeBeforeDeletion({ disk: nodeDisk, dirs }, path);
   if (found === null) throw failure(`The logs have no deletion of ${path}`);
   const output = new LineOutput();
   for (const { data, ...znode } of listZnodes(found.tree, path)) {

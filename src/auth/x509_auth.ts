@@ -1,4 +1,4 @@
-import { isSubject } from "../base/subject.ts";
+import { isCertificateSubject } from "../base/subject.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { readSubject } from "../tls/certificate.ts";
 import { AuthProvider } from "./auth_provider.ts";
@@ -34,6 +34,6 @@ export class X509Auth extends AuthProvider {
    * match a client.
    */
   isValidAclId(aclId: string): boolean {
-    return isSubject(aclId);
+    return isCertificateSubject(aclId);
   }
 }

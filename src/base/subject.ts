@@ -9,7 +9,7 @@ const attribute =
  * @returns True if a text has the form of a certificate's subject as Java writes it: see
  *   `tls/certificate.ts`.
  */
-export function isSubject(text: string): boolean {
+export function isCertificateSubject(text: string): boolean {
   // Clients can send subjects of up to a megabyte. A single regex over the whole text could take seconds.
   return text.replace(/\\./g, "_").split(/[,+]/).every((part) => attribute.test(part));
 }

@@ -137,7 +137,7 @@ export class Client extends ClientSession implements ZooKeeper {
     return this.#read(this.#childrenKind, path, options);
   }
 
-  /** Lists children whose names are too long for one reply. */
+  /** Reads a list of children that does not fit into one reply. */
   async #getChildrenInParts(
     tooLong: MarshallingError,
     request: PendingRequest<types.NodeChildren>,

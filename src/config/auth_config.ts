@@ -1,5 +1,5 @@
 import { digestBytes } from "../base/digest_algorithms.ts";
-import { isSubject } from "../base/subject.ts";
+import { isCertificateSubject } from "../base/subject.ts";
 import { splitCommaList } from "../base/text.ts";
 import { type ConfigInput, findEntry, makeWarning } from "./config_input.ts";
 import type { SaslConfig } from "./sasl.ts";
@@ -79,7 +79,7 @@ function checkSuperUsers(
     );
   }
   const subject = values["X509AuthenticationProvider.superUser"];
-  if (subject !== undefined && !isSubject(subject)) {
+  if (subject !== undefined && !isCertificateSubject(subject)) {
     warn(
       "X509AuthenticationProvider.superUser",
       'the subject must be in the format that Java uses, such as CN=admin,O=Example. "zoon shell whoami" prints the subject of a client',

@@ -183,7 +183,7 @@ export class LeaderProtocol {
     }
     const isMember = this.#options.isMember(serverId);
     if (!isMember && this.#learners.hasTooManyNonMembers) {
-      return this.#drop(learner, "too many learners are not members");
+      return this.#drop(learner, "too many non-members are connected");
     }
     for (const other of this.#learners.findByServerId(serverId)) {
       if (other.isIntroducing) this.#drop(other, "the same server connected again");

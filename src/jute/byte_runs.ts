@@ -42,7 +42,7 @@ export function copyByteRange(
 }
 
 /** Copies eight bytes from `source[start]` to `target[at]`. */
-export function copyLong(source: DataView, start: number, target: DataView, at: number): void {
+export function copyInt64(source: DataView, start: number, target: DataView, at: number): void {
   target.setInt32(at, source.getInt32(start, true), true);
   target.setInt32(at + 4, source.getInt32(start + 4, true), true);
 }

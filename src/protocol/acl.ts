@@ -1,4 +1,4 @@
-import { isSubject } from "../base/subject.ts";
+import { isCertificateSubject } from "../base/subject.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 
@@ -36,7 +36,7 @@ export function findIdProblem({ scheme, id }: AuthId): string | undefined {
   if (scheme === "digest" && !digestId.test(id ?? "")) {
     return "a digest id must be the user name and the password's hash, as printed by `zoon shell digest user:password`";
   }
-  if (scheme === "x509" && !isSubject(id ?? "")) {
+  if (scheme === "x509" && !isCertificateSubject(id ?? "")) {
     return "an x509 id must be a certificate's subject in Java's format, such as CN=bob,O=Example";
   }
   return undefined;

@@ -41,7 +41,7 @@ export class ConnectionOutput {
   /** Frames of watch events that follow the buffer's content. */
   #events: Uint8Array[] | null = null;
   #eventBytes = 0;
-  /** True while a reply is sent in portions. */
+  /** True while a reply is being sent in portions. */
   #holdsEvents = false;
 
   constructor(

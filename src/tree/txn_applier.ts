@@ -1,4 +1,4 @@
-import { copyLong } from "../jute/byte_runs.ts";
+import { copyInt64 } from "../jute/byte_runs.ts";
 import { JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
@@ -387,11 +387,11 @@ export class TxnApplier {
     const stat = this.#statView;
     const entry = this.#reader.dataView;
     const zxid = this.#start + zxidOffset;
-    copyLong(entry, zxid, stat, statAt.czxid);
-    copyLong(entry, zxid, stat, statAt.mzxid);
-    copyLong(entry, zxid, stat, statAt.pzxid);
-    copyLong(entry, zxid + 8, stat, statAt.ctime);
-    copyLong(entry, zxid + 8, stat, statAt.mtime);
+    copyInt64(entry, zxid, stat, statAt.czxid);
+    copyInt64(entry, zxid, stat, statAt.mzxid);
+    copyInt64(entry, zxid, stat, statAt.pzxid);
+    copyInt64(entry, zxid + 8, stat, statAt.ctime);
+    copyInt64(entry, zxid + 8, stat, statAt.mtime);
     stat.setBigInt64(statAt.owner, owner);
   }
 

@@ -1,4 +1,4 @@
-import { copyLong, copyWords } from "../jute/byte_runs.ts";
+import { copyInt64, copyWords } from "../jute/byte_runs.ts";
 import { setLongNumber } from "../jute/writer.ts";
 import { statAt } from "../protocol/stat.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -146,23 +146,23 @@ export function computeGroupMask(aclKey: number, stat: DataView, from: number): 
 export function setStatIn(view: DataView, at: number, stat: DataView, from: number): void {
   const set = groupMaskIn(view, at);
   const born = at + pathAt + pathLengthIn(view, at);
-  copyLong(stat, from + statAt.czxid, view, born);
-  copyLong(stat, from + statAt.ctime, view, born + 8);
+  copyInt64(stat, from + statAt.czxid, view, born);
+  copyInt64(stat, from + statAt.ctime, view, born + 8);
   if ((set & groups.modified) !== 0) {
     const start = groupOffsetIn(view, at, groups.modified);
-    copyLong(stat, from + statAt.mzxid, view, start);
+    copyInt64(stat, from + statAt.mzxid, view, start);
     copyWords(stat, from + statAt.mtime, 12, view, start + 8);
   }
   if ((set & groups.lineage) !== 0) {
     const start = groupOffsetIn(view, at, groups.lineage);
     copyWords(stat, from + statAt.cversion, 4, view, start);
-    copyLong(stat, from + statAt.pzxid, view, start + 4);
+    copyInt64(stat, from + statAt.pzxid, view, start + 4);
   }
   if ((set & groups.guarded) !== 0) {
     copyWords(stat, from + statAt.aversion, 4, view, groupOffsetIn(view, at, groups.guarded) + 4);
   }
   if ((set & groups.owned) !== 0) {
-    copyLong(stat, from + statAt.owner, view, groupOffsetIn(view, at, groups.owned));
+    copyInt64(stat, from + statAt.owner, view, groupOffsetIn(view, at, groups.owned));
   }
 }
 
@@ -209,22 +209,22 @@ export function copyRecordStat(
   }
   const isOwned = (set & groups.owned) !== 0;
 
-  copyLong(view, born, target, to + statAt.czxid);
-  copyLong(view, modified, target, to + statAt.mzxid);
-  copyLong(view, born + 8, target, to + statAt.ctime);
-  copyLong(view, modified + 8, target, to + statAt.mtime);
+  copyInt64(view, born, target, to + statAt.czxid);
+  copyInt64(view, modified, target, to + statAt.mzxid);
+  copyInt64(view, born + 8, target, to + statAt.ctime);
+  copyInt64(view, modified + 8, target, to + statAt.mtime);
   target.setInt32(to + statAt.version, version);
   target.setInt32(to + statAt.aversion, aversion);
   target.setInt32(to + statAt.owner, isOwned ? view.getInt32(group) : 0);
   target.setInt32(to + statAt.owner + 4, isOwned ? view.getInt32(group + 4) : 0);
   if (form === "persisted") {
     target.setInt32(to + statAt.cversion, cversion);
-    copyLong(view, pzxid, target, to + statAt.pzxid);
+    copyInt64(view, pzxid, target, to + statAt.pzxid);
   } else {
     target.setInt32(to + statAt.cversion, (2 * cversion - numChildren) | 0);
     target.setInt32(to + statAt.pzxid, Math.max(view.getInt32(at + dataLengthAt, true), 0));
     target.setInt32(to + statAt.pzxid + 4, numChildren);
-    copyLong(view, pzxid, target, to + statAt.pzxid + 8);
+    copyInt64(view, pzxid, target, to + statAt.pzxid + 8);
   }
 }
 

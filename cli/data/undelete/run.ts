@@ -8,7 +8,7 @@ import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { chooseTargetData } from "../../lib/server_files/target_data.ts";
 import { findPastFiles, formatMoment, loadMoment } from "../../lib/server_files/load_moment.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { ephemeralError, loadBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
+import { ephemeralError, loadTreeBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
 import { type PlanFlags, restorePath } from "../../lib/subtrees/restore_path.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { readZnodeContent } from "../../lib/subtrees/tree_znodes.ts";
@@ -48,7 +48,7 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
 
 function loadDeleted(path: string, { dataDir, json }: UndeleteFlags & { dataDir: string }): DataTree {
   const files = findPastFiles(dataDir);
-  const found = loadBeforeDeletion(files, path);
+  const found = loadTreeBeforeDeletion(files, path);
   if (found === null) {
     throw failure(
       `The logs in ${files.dirs.logs} have no deletion of ${path}. Use --at to restore the state at a given time`,

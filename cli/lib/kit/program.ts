@@ -181,7 +181,7 @@ function inheritSettings(command: CommandUnknownOpts, parent: CommandUnknownOpts
 function describeUnusableFile(error: unknown): string | undefined {
   const reason = describeFileSystemError(error);
   if (reason === undefined) return undefined;
-  // The error of a call on an open file has no path.
+  // Errors from calls on a file descriptor do not include the path.
   const { path = "" } = error as { readonly path?: string };
   return `cannot use ${path === "" ? "a file" : path}: ${reason}`;
 }

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { ServerFinding } from "./server_report.ts";
 
 export const nodeState = z.enum([
-  /** The process runs, but does not listen for clients yet. */
+  /** The process is running, but is not listening for clients yet. */
   "starting",
   /** The node is looking for a leader or catching up with one, and serves no clients. */
   "looking",

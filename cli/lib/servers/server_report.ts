@@ -31,9 +31,9 @@ export interface ServerReport {
 /** A server's state, as its reply to `srvr` shows it. */
 export type ServerFinding =
   | { readonly kind: "serving"; readonly report: ServerReport }
-  /** The server runs, but has no quorum or is still starting. */
+  /** The server is running, but has no quorum or is still starting. */
   | { readonly kind: "looking" }
-  /** The server runs, but its whitelist does not allow this word. */
+  /** The server is running, but its whitelist does not allow this word. */
   | { readonly kind: "forbidden" }
   | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };
 

@@ -145,7 +145,7 @@ function countsDisconnectedLearner(leader: ServerEvidence, servers: readonly Ser
     (monitor?.syncedFollowers ?? 0) + (monitor?.syncedObservers ?? 0) > learners;
 }
 
-/** @returns Why there is no leader. In most cases too few servers run. */
+/** @returns Why there is no leader. In most cases too few servers are running. */
 function explainNoLeader(servers: readonly ServerEvidence[], listed?: readonly string[]): string {
   if (servers.every(isServingLearner)) {
     const role = servers[0].report?.mode === "follower" ? "a follower" : "an observer";

@@ -3,7 +3,7 @@ import { getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 
 export interface Waiting {
-  /** Why the server waits, and which data it has. */
+  /** Why the server is waiting, and which data it has. */
   readonly seen: string;
   readonly next: string;
   /** The server's id. Earlier releases do not report it. */

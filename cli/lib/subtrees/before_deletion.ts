@@ -11,7 +11,7 @@ import { CliError, failure } from "../kit/errors.ts";
  * @returns Null if the logs have no deletion of it.
  * @throws {CliError} If it was ephemeral, or the files do not reach back.
  */
-export function loadBeforeDeletion(
+export function loadTreeBeforeDeletion(
   files: PastFiles,
   path: string,
 ): { readonly deletion: Deletion; readonly tree: DataTree } | null {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { concatBytes } from "../../../src/base/bytes.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { isSubject } from "../../../src/base/subject.ts";
+import { isCertificateSubject } from "../../../src/base/subject.ts";
 import { readSubject } from "../../../src/tls/certificate.ts";
 import { DerError, Tag } from "../../../src/tls/der.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
@@ -65,7 +65,7 @@ describe("the subject of a certificate", () => {
         false,
       ]]
     ) {
-      expect(isSubject(String(text))).toBe(Boolean(isOne));
+      expect(isCertificateSubject(String(text))).toBe(Boolean(isOne));
     }
   });
 });
