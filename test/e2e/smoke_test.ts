@@ -96,9 +96,11 @@ test("edit runs an editor that has arguments", async () => {
 
 test("the processes of a command end when zoon lock is killed", async () => {
   // The worker's connection closes when the worker ends.
-  const listener = createServer().listen(0, "127.0.0.1");
-  await once(listener, "listening");
-  const worker = `require("net").connect(${(listener.address() as AddressInfo).port}, "127.0.0.1")`;
+  const connections: Socket[] = [];
+  const listener = createServer((socket) => connections.push(socket.on("error", () => {}).resume()));
+  await once(listener.listen(0, "127.0.0.1"), "listening");
+  const { port } = listener.address() as AddressInfo;
+  const worker = `process.on("SIGUSR2", () => {}); require("net").connect(${port}, "127.0.0.1")`;
   // On Windows, Bun itself would end a child that is not detached. A wrapper such as npm.cmd does not.
   const detached = process.platform === "win32";
   const wrapper = writeFile(
@@ -107,17 +109,16 @@ test("the processes of a command end when zoon lock is killed", async () => {
     await Bun.spawn(${JSON.stringify([bun, "-e", worker])}, { detached: ${detached} }).exited;`,
   );
   const lock = startZoon(["lock", "/lock", "--", bun, wrapper], { env });
-  const [connection]: Socket[] = await once(listener, "connection");
+  const connection = await lock.until("the worker to connect", () => connections[0]);
   if (process.platform !== "win32") {
     // A signal that zoon passes on shows that it has finished starting the command.
     lock.signal("SIGUSR2");
     await lock.printed("signal");
   }
-  const closed = new Promise((done) => connection.on("error", () => {}).once("close", done).resume());
+  expect(connection.destroyed).toBe(false);
   lock.signal("SIGKILL");
-  await closed;
+  await until("the worker to end", () => connection.destroyed);
   listener.close();
-  expect(connection.destroyed).toBe(true);
 });
 
 test("the ensemble serves through each fault", async () => {
