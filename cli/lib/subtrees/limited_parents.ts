@@ -2,8 +2,8 @@
  * Creates znodes below parents whose ACL does not allow it, such as those of another user.
  *
  * ZooKeeper checks the parent's ACL for each new child, and a transaction cannot change ACLs. So a new parent
- * first gets its ACL plus temporary entries, which give all rights to this client alone. They are removed once all
- * children are there. Others never have more rights than the ACL gives them.
+ * first gets its ACL plus temporary entries, which give all rights to this client alone. They are removed
+ * once all children are there. Others never have more rights than the ACL gives them.
  *
  * The entries name the logins of this client. If it has none, it gets {@link loadOwnLogin}: an entry for its
  * address would let in everybody on the same machine.
@@ -98,7 +98,8 @@ export class LimitedParents {
 
   /**
    * True if an apply with a login of this client was interrupted. A server tells a client its user name but
-   * not its hash. So the proof is an ACL in which only the ids of the temporary ACL entries can have let it in.
+   * not its hash. So the proof is an ACL in which only the ids of the temporary ACL entries can have let it
+   * in.
    *
    * @param acls Those that this client could read.
    */

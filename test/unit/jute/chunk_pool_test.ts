@@ -25,7 +25,7 @@ test("a writer with a pool uses the same buffer for each large value, and keeps 
   expect(buffers.size).toBe(1);
   out.bytesMax = 100_000;
   out.raw(new Uint8Array(100_000));
-  expect(() => out.byte(0)).toThrow("more than 100000");
+  expect(() => out.byte(0)).toThrow("exceeds 100000");
 });
 
 test("a queue returns its bytes in order, however they are pushed and taken", () => {
