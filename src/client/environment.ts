@@ -46,7 +46,7 @@ export interface ClientEnvironment {
   readonly random: Random;
   /** Hash functions for SASL logins. */
   readonly hasher?: Hasher;
-  /** Prints a warning for whoever runs the application. If absent, warnings are discarded. */
+  /** Prints a warning for the operator of the application. Without this function, warnings are discarded. */
   warn?(message: string): void;
 }
 
