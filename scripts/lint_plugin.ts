@@ -4,6 +4,8 @@
  * - The product reads no file by `Bun.file()`.
  * - Tests use test/kit/failure.ts, not `expect().rejects` or `.resolves`.
  * - Tests leave processes, temporary directories, proxies and waits to test/kit/.
+ * - No test has a short time limit of its own: test/kit/preload.ts sets the limits.
+ * - No path is cut out of a file URL.
  * - Comments keep to the formatter's line width. The formatter does not wrap them.
  */
 
@@ -34,6 +36,10 @@ interface Loop extends Node {
   readonly test: Node | null;
   readonly body: Node | null;
 }
+interface Call extends Node {
+  readonly callee: Node;
+  readonly arguments: readonly Node[];
+}
 interface Context {
   readonly filename: string;
   readonly sourceCode: { readonly text: string; getAllComments(): readonly Pick<Node, "range">[] };
@@ -44,6 +50,10 @@ const processImport = /^import (?!type )[^"]*"(?:node:)?child_process"|(?:\bspaw
 const temporaryImport = /\bmkdtemp[^"]*"/;
 /** A listener that opens a connection for its client, or pipes the client's bytes on. */
 const proxyCall = /^(?:createServer|Bun\.listen)\b[^]*(?:\b(?:connect|createConnection|dial)|\.pipe)\(/;
+const fileUrlCut =
+  /^(?:(?:new URL|pathToFileURL)\([^]*import\.meta[^]*\)|import\.meta\.(?:url|resolve\([^)]*\)))\s*\.\w+$/;
+/** A test may ask for more time than the preload's three minutes, and for no less than this. */
+const ownLimitMsMin = 300_000;
 
 const plugin = {
   name: "zoon",
@@ -108,6 +118,32 @@ const plugin = {
         };
       },
     },
+    "no-short-limit": {
+      create(context: Context) {
+        if (!context.filename.endsWith("_test.ts")) return {};
+        const read = ({ range }: Node) => context.sourceCode.text.slice(...range);
+        return {
+          CallExpression(node: Call) {
+            const last = node.arguments.at(-1);
+            const limitMs = last && Number(/^[\d_]+$/.exec(read(last))?.[0].replaceAll("_", ""));
+            if (!limitMs || limitMs >= ownLimitMsMin || !takesLimit(read(node.callee), node)) return;
+            context.report({ node: last, message: "a busy machine exceeds this limit: delete it" });
+          },
+        };
+      },
+    },
+    "no-url-as-path": {
+      create(context: Context) {
+        const message = "a URL encodes spaces and accents: use import.meta.dir or fileURLToPath()";
+        return {
+          "MemberExpression[property.name=/^(pathname|slice|substring|replace)$/]"(node: Node) {
+            if (fileUrlCut.test(context.sourceCode.text.slice(...node.range))) {
+              context.report({ node, message });
+            }
+          },
+        };
+      },
+    },
     "comment-width": {
       create: (context: Context) => ({ Program: () => reportWideComments(context) }),
     },
@@ -128,6 +164,12 @@ function waitsWithoutDeadline(loop: Loop, read: (node: Node) => string): boolean
   if (!sleep.test(body)) return /^!\(?await\b/.test(test) && !/\w/.test(body);
   const isFlag = test !== "true" && /^!?[\w.#]+(?:\(\))?$/.test(test);
   return !(isFlag && /\bawait\b/.test(body.replace(sleep, "")));
+}
+
+/** True if the last argument of the call is in the place of a time limit. */
+function takesLimit(callee: string, { arguments: { length } }: Call): boolean {
+  if (/^(?:test|slowTest|it)\b/.test(callee)) return length === 3;
+  return callee === "setDefaultTimeout" || (/^(?:before|after)(?:All|Each)$/.test(callee) && length === 2);
 }
 
 function reportWideComments(context: Context): void {

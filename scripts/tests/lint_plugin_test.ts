@@ -11,6 +11,7 @@ async function findings(
   rule: string,
   lines: readonly string[],
   folders = ["src/tree", "src/io"],
+  name = "a.ts",
 ): Promise<string[]> {
   const directory = makeTempDir();
   const plugins = [join(root, "scripts", "lint_plugin.ts")];
@@ -18,7 +19,7 @@ async function findings(
   writeFileSync(join(directory, "deno.json"), JSON.stringify({ lint: { plugins, rules } }));
   for (const folder of folders) {
     mkdirSync(join(directory, folder), { recursive: true });
-    writeFileSync(join(directory, folder, "a.ts"), lines.join("\n"));
+    writeFileSync(join(directory, folder, name), lines.join("\n"));
   }
   const config = join(directory, "deno.json");
   const { out } = await runProcess([bin("deno"), "lint", "--json", "--config", config, directory]);
@@ -110,3 +111,31 @@ slowTest(
       .toEqual(forbidden.map((_, index) => `e2e:${index + 1}`));
   },
 );
+
+slowTest("the linter finds a path that is cut out of a file URL", async () => {
+  const forbidden = [
+    'new URL("../a.ts", import.meta.url).pathname;',
+    "new URL(`stores/${name()}`, import.meta.url).pathname;",
+    "new URL(import.meta.url).pathname;",
+    'import.meta.resolve("./a.ts").slice(7);',
+    'import.meta.url.replace("file://", "");',
+  ];
+  const harmless = [
+    "new URL(request.url).pathname;",
+    'fileURLToPath(new URL("a", import.meta.url)).slice(1);',
+  ];
+  expect(await findings("no-url-as-path", [...forbidden, ...harmless], ["bench"]))
+    .toEqual(forbidden.map((_, index) => `bench:${index + 1}`));
+});
+
+slowTest("the linter finds a test's own time limit, unless that is a long one", async () => {
+  const forbidden = [
+    'test("a", () => {}, 30_000);',
+    'slowTest.each([1])("a", () => {}, 60000);',
+    "beforeAll(() => {}, 120_000);",
+    "setDefaultTimeout(60_000);",
+  ];
+  const harmless = ['test("a", () => {}, 600_000);', 'test("a", () => {});', "setTimeout(() => {}, 30_000);"];
+  expect(await findings("no-short-limit", [...forbidden, ...harmless], ["test"], "a_test.ts"))
+    .toEqual(forbidden.map((_, index) => `test:${index + 1}`));
+});

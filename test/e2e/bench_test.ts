@@ -277,7 +277,6 @@ describe("zoon bench", () => {
         expect(faults!.writes.servers.filter(({ missing }) => missing !== 0)).toEqual([]);
         await expectAllRunning();
       },
-      90_000,
     );
 
     test("several faults lose no write of any kind, and a stop undoes them", async () => {

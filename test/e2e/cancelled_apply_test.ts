@@ -54,7 +54,6 @@ test.each([["SIGTERM", 130], ["SIGHUP", 129]] as const)(
     });
     expect([(await zk.getAcl(`/${signal}`)).acl, await zk.exists("/next-line")]).toEqual([readOnly, null]);
   },
-  120_000,
 );
 
 test("a second signal names the locked znodes, and a second import repairs them", async () => {

@@ -6,16 +6,16 @@ import { freePort } from "../../local_ensemble/free_port.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { runZoon, startZoon } from "../kit/zoon.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 
-const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
-const tls = { ca: readFileSync(store("ca.pem"), "utf8") };
+const tls = { ca: readFileSync(locateStore("ca.pem"), "utf8") };
 
 test("the page is served by HTTPS alone, and takes changes", async () => {
   const server = await startServer({ cfg: null });
   const password = makeTempPath();
   await Bun.write(password, "open sesame\n");
   const at = ["-s", `127.0.0.1:${server.port}`];
-  const flags = ["--https", store("plain.pem"), "--password-file", password, "--write"];
+  const flags = ["--https", locateStore("plain.pem"), "--password-file", password, "--write"];
   const page = startZoon(["console", ...at, ...flags]);
   const [, url] = await page.line(/^(https:\S+)\//);
   expect((await fetch(url, { tls })).status).toBe(401);
@@ -99,7 +99,7 @@ test("a port that is taken ends the console", async () => {
 });
 
 test("a file without a key stops the console", async () => {
-  const run = startZoon(["console", "-s", "127.0.0.1:1", "--https", store("ca.pem")]);
+  const run = startZoon(["console", "-s", "127.0.0.1:1", "--https", locateStore("ca.pem")]);
   expect((await run.ended).code).toBe(2);
   expect(run.err).toContain("ca.pem must have a private key and its certificate");
 });

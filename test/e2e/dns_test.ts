@@ -4,12 +4,12 @@ import { delayLookups, failLookups, preload, useHostNames } from "../../bench/si
 import { alike, createEnsemble } from "../kit/ensemble.ts";
 import { othersThan } from "../kit/leader_faults.ts";
 import { runProcessSync } from "../kit/process.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 
-const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 const cfg = {
   sslQuorum: "true",
-  "ssl.quorum.keyStore.location": store("plain.pem"),
-  "ssl.quorum.trustStore.location": store("ca.pem"),
+  "ssl.quorum.keyStore.location": locateStore("plain.pem"),
+  "ssl.quorum.trustStore.location": locateStore("ca.pem"),
   "4lw.commands.whitelist": "srvr",
 };
 

@@ -8,14 +8,14 @@ import { startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { startZoon } from "../kit/zoon.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 
-const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
-const pem = (name: string) => readFileSync(store(name), "utf8");
+const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const set = (lines: Record<string, string>) =>
   Object.entries(lines).flatMap(([key, value]) => ["--set", `${key}=${value}`]);
 const stores = {
-  "ssl.quorum.keyStore.location": store("plain.pem"),
-  "ssl.quorum.trustStore.location": store("ca.pem"),
+  "ssl.quorum.keyStore.location": locateStore("plain.pem"),
+  "ssl.quorum.trustStore.location": locateStore("ca.pem"),
 };
 const admin = { "admin.serverPort": "0", "admin.serverAddress": "127.0.0.1", ...stores };
 const prometheus = {
@@ -108,8 +108,8 @@ test("metricsProvider.httpsPort opens no port without TLS", async () => {
   const { server, status } = await serve({
     ...prometheus,
     "metricsProvider.httpsPort": "0",
-    "metricsProvider.ssl.keyStore.location": store("plain.pem"),
-    "metricsProvider.ssl.trustStore.location": store("ca.pem"),
+    "metricsProvider.ssl.keyStore.location": locateStore("plain.pem"),
+    "metricsProvider.ssl.trustStore.location": locateStore("ca.pem"),
     "admin.enableServer": "false",
   });
   expect([await status("/metrics", client), await status("/metrics", ca), await status("/metrics")])

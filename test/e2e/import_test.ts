@@ -21,12 +21,12 @@ const directory = makeTempDir();
 beforeAll(async () => {
   server = await testServer();
   zk = await connect(server.address);
-}, 120_000);
+});
 
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-}, 60_000);
+});
 
 const silent = { code: 0, out: "", err: "" };
 const toJson = (znode: object) => JSON.stringify({ format: "zoon subtree", version: 1, path: "/", znode });

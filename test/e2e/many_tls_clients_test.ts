@@ -11,9 +11,9 @@ import { freePort } from "../../local_ensemble/free_port.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { startZoon } from "../kit/zoon.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 
-const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
-const pem = (name: string) => readFileSync(store(name), "utf8");
+const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const tls = { ca: pem("ca.pem"), cert: pem("client.pem"), key: pem("client.pem") };
 
 /** Starts a server whose only port for clients requires TLS and a certificate. */
@@ -22,8 +22,8 @@ async function startSecure(flags: string[] = []) {
   const lines = {
     secureClientPort: String(port),
     secureClientPortAddress: "127.0.0.1",
-    "ssl.keyStore.location": store("plain.pem"),
-    "ssl.trustStore.location": store("ca.pem"),
+    "ssl.keyStore.location": locateStore("plain.pem"),
+    "ssl.trustStore.location": locateStore("ca.pem"),
     maxClientCnxns: "0",
   };
   const cfg = makeTempPath();

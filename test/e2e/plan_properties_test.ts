@@ -27,12 +27,12 @@ let zk: ZooKeeper;
 beforeAll(async () => {
   server = await testServer();
   zk = await connect(server.address, { ...anyRequestSize, auth: [{ scheme: "digest", auth: "bob:secret" }] });
-}, 120_000);
+});
 
 afterAll(async () => {
   await zk?.close();
   await server?.stop();
-}, 60_000);
+});
 
 const bob = "digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0=:cdrwa";
 const open = "world:anyone:cdrwa";
@@ -217,7 +217,7 @@ test.each(seeds)("seed %d: an import does what its dry run shows, and agrees wit
   }
   const again = await run(`${command} --dry-run --json`);
   expect(listReported(again.json())).toMatchObject({ changes: [], counters: [] });
-}, 30_000);
+});
 
 test.each(seeds.slice(0, 30))("seed %d: an export does what its dry run shows", async (seed) => {
   const chance = new Chance(seed);

@@ -226,7 +226,7 @@ test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and 
   const listed = await until("the copy to be readable", async () => {
     const { code, out } = await zoon("shell", "-r", "-s", `127.0.0.1:${port}`, "ls", "/");
     return code === 0 ? out : undefined;
-  }, 60_000);
+  });
   expect(listed).toContain("[a, zookeeper]");
   expect((await mirror.stop()).code).toBe(0);
   expect(await zoon("mirror", ensemble.connectString, copy)).toMatchObject({

@@ -5,11 +5,11 @@ import { connect, ConnectionLossError } from "../../mod.ts";
 import { alike, createEnsemble } from "../kit/ensemble.ts";
 import { othersThan } from "../kit/leader_faults.ts";
 import { until } from "../kit/wait.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 
-const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 const stores = {
-  "ssl.quorum.keyStore.location": store("plain.pem"),
-  "ssl.quorum.trustStore.location": store("ca.pem"),
+  "ssl.quorum.keyStore.location": locateStore("plain.pem"),
+  "ssl.quorum.trustStore.location": locateStore("ca.pem"),
 };
 
 test("three rolling restarts turn TLS on, and no write is lost", async () => {

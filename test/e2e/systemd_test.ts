@@ -1,6 +1,7 @@
 /** systemd's protocol for `Type=notify`, with a socket of our own in systemd's place. */
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { expect, test } from "bun:test";
+import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { binary as zoonBinary } from "../../packaging/executable/build.ts";
 import { type RunningProcess, runProcessSync, startProcess } from "../kit/process.ts";
@@ -101,7 +102,7 @@ test("the package's unit and the guide's keep trying, except after exit code 2",
 });
 
 test.skipIf(Bun.which("systemd-analyze") === null)("systemd-analyze rates the service below 3", () => {
-  const path = new URL("../../packaging/systemd/zoon.service", import.meta.url).pathname;
+  const path = join(import.meta.dir, "../../packaging/systemd/zoon.service");
   const { out } = runProcessSync([
     "systemd-analyze",
     "security",

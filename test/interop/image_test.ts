@@ -75,7 +75,7 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("the i
       await runProcess(["bash", script, architecture, zoonBinary, file], { mustSucceed: true });
     }
     image = await loadImage(file, `zoon:${manifest.version}`);
-  }, 900_000);
+  });
   beforeEach(async () => void (network = await startNetwork()));
   afterEach(() => network.kill());
 

@@ -6,19 +6,16 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { type Kdc, startKdc } from "./kerberos_kdc.ts";
-
-/** @returns Path of a key or trust store. */
-export const store = (name: string): string =>
-  new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
+import { locateStore } from "../kit/tls_stores.ts";
 
 /** Subject of the certificate in `client.pem` and `client.p12`. */
 export const subject = "CN=cli,O=Zoon";
 
 /** The server's stores, as lines of `zoo.cfg`. */
 const serverStores: Record<string, string> = {
-  "ssl.keyStore.location": store("keytool.jks"),
+  "ssl.keyStore.location": locateStore("keytool.jks"),
   "ssl.keyStore.password": "changeit",
-  "ssl.trustStore.location": store("trust.p12"),
+  "ssl.trustStore.location": locateStore("trust.p12"),
   "ssl.trustStore.password": "changeit",
 };
 
@@ -39,13 +36,13 @@ export type Way = "plain" | "tls" | "certificate" | "password" | "wrong" | "both
 const secure = {
   "zookeeper.client.secure": "true",
   "zookeeper.clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty",
-  "zookeeper.ssl.trustStore.location": store("trust.jks"),
+  "zookeeper.ssl.trustStore.location": locateStore("trust.jks"),
   "zookeeper.ssl.trustStore.password": "changeit",
 };
 /** By TLS with a certificate, as Apache's client has it. */
 export const clientCertificate: Record<string, string> = {
   ...secure,
-  "zookeeper.ssl.keyStore.location": store("client.p12"),
+  "zookeeper.ssl.keyStore.location": locateStore("client.p12"),
   "zookeeper.ssl.keyStore.password": "changeit",
 };
 const noLogin = { "zookeeper.sasl.client": "false" };

@@ -16,11 +16,11 @@ import {
   type LoginFiles,
   type LoginServers,
   startLoginServers,
-  store,
   subject,
   type Way,
   writeLoginFiles,
 } from "./login_servers.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";
 import { expectFailure, failure } from "../kit/failure.ts";
 
@@ -37,7 +37,7 @@ const idsOf: Record<Way, readonly string[] | "refused"> = {
 const allWays = Object.keys(idsOf) as Way[];
 
 const directory = makeTempDir();
-const pem = (name: string) => readFileSync(store(name), "utf8");
+const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 let files: LoginFiles;
 let zoon: LoginServers;
 let apache: LoginServers;
@@ -94,8 +94,8 @@ describe("at Zoon", () => {
   test("Curator 5.9", () => runJava(ensureCurator59(), ["curator"]));
 
   test("kazoo 2.11", async () => {
-    const tls = { use_ssl: true, ca: store("ca.pem") };
-    const identity = { ...tls, certfile: store("client.pem"), keyfile: store("client.pem") };
+    const tls = { use_ssl: true, ca: locateStore("ca.pem") };
+    const identity = { ...tls, certfile: locateStore("client.pem"), keyfile: locateStore("client.pem") };
     const user = (password: string) => ({
       sasl_options: { mechanism: "DIGEST-MD5", username: "bob", password },
     });
@@ -118,7 +118,7 @@ describe("at Zoon", () => {
   });
 
   test("the Go client, which has no SASL", async () => {
-    const args = [zoon.passwords, store("ca.pem"), store("client.pem")];
+    const args = [zoon.passwords, locateStore("ca.pem"), locateStore("client.pem")];
     const { plain, tls, certificate } = idsOf;
     expectIds(await runProcess([...goProgram(), ...args]), { plain, tls, certificate });
   });

@@ -6,15 +6,14 @@ import { expect, test } from "bun:test";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
-
-const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
+import { locateStore } from "../kit/tls_stores.ts";
 
 test("servers with TLS, without, and with both understand each other", async () => {
   const cfg = {
     portUnification: "true",
-    "zookeeper.ssl.quorum.keyStore.location": store("keytool.p12"),
+    "zookeeper.ssl.quorum.keyStore.location": locateStore("keytool.p12"),
     "zookeeper.ssl.quorum.keyStore.password": "changeit",
-    "zookeeper.ssl.quorum.trustStore.location": store("trust.p12"),
+    "zookeeper.ssl.quorum.trustStore.location": locateStore("trust.p12"),
     "zookeeper.ssl.quorum.trustStore.password": "changeit",
   };
   await withEnsemble(
@@ -39,7 +38,7 @@ test("servers with TLS, without, and with both understand each other", async () 
       await expectSameTrees(servers);
 
       await servers.member(1).stop();
-      servers.configure({ "zookeeper.ssl.quorum.keyStore.location": store("foreign.pem") });
+      servers.configure({ "zookeeper.ssl.quorum.keyStore.location": locateStore("foreign.pem") });
       servers.member(1).start();
       await servers.member(3).logs(/the certificate of CN=Foreign, signed by CN=Foreign, is not valid here/);
       expect(await servers.member(1).mode()).toBeUndefined();

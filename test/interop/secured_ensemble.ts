@@ -4,14 +4,15 @@
  */
 import { writeFileSync } from "node:fs";
 import { makeTempPath } from "../kit/temporary.ts";
-import { clientCertificate, store } from "./login_servers.ts";
+import { clientCertificate } from "./login_servers.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 
 const digest = "org.apache.zookeeper.server.auth.DigestLoginModule required";
 
 /** Without a password: Java takes a fifth of a second to open a store that has one. */
 const stores = (prefix: string) => ({
-  [`${prefix}.keyStore.location`]: store("plain.pem"),
-  [`${prefix}.trustStore.location`]: store("ca.pem"),
+  [`${prefix}.keyStore.location`]: locateStore("plain.pem"),
+  [`${prefix}.trustStore.location`]: locateStore("ca.pem"),
 });
 
 /** What servers and clients need. Servers also have an ordinary client port, for the questions of tests. */

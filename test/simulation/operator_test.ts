@@ -146,7 +146,7 @@ test("the search over states computes the scenes that the simulator reaches", ()
   for (const [plan, scene] of sample) {
     expect(comparable(scene), JSON.stringify(plan)).toEqual(comparable(sceneAfterSteps(plan)));
   }
-}, 60_000);
+});
 
 test("three empty servers of five wait for the others if one of them has met data", () => {
   const stops = (...ids: number[]) => ids.map((id): Step => ["stop", id]);

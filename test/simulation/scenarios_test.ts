@@ -26,6 +26,5 @@ for (const scenario of scenarios) {
     async () => {
       expect(await runScenario(scenario)).toBeNull();
     },
-    60_000,
   );
 }

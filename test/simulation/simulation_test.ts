@@ -105,7 +105,6 @@ describe("npm run sim", () => {
       expect(output).toContain("  replay: npm run sim -- --seed 5 --trace out.ndjson\n");
       expect(output).toMatch(/^0 passed, 1 failed\n1 seeds, /m);
     },
-    60_000,
   );
 
   slowTest("writes a trace of one seed, a line of JSON for each event", async () => {
@@ -125,7 +124,7 @@ describe("npm run sim", () => {
     for (const line of lines) {
       expect(Object.keys(line)).toEqual(["tick", "server", "role", "epoch", "zxid", "message"]);
     }
-  }, 60_000);
+  });
 });
 
 const noFaults = Object.fromEntries(

@@ -97,7 +97,7 @@ test("a cache is equal to the tree, though znodes appear while it opens and reco
       reader.heal();
     });
   }
-}, 60_000);
+});
 
 test("a cache on Sessions is equal to the tree after its session has expired, too", () => {
   for (let seed = 1; seed <= 2; seed++) {
@@ -108,7 +108,7 @@ test("a cache on Sessions is equal to the tree after its session has expired, to
       reader.heal();
     });
   }
-}, 60_000);
+});
 
 test("a cache that was being opened when the connection broke is there after the reconnect", () => {
   const stage = new RecipeStage();

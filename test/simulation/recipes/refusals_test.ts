@@ -1,5 +1,5 @@
 /** Recipes that run in the background: after an error they recover, or say that they have stopped. */
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { z } from "zod";
 import { openAcl, Perms } from "../../../src/protocol/acl.ts";
 import { checkMs } from "../../../src/recipes/_session.ts";
@@ -14,8 +14,6 @@ import {
   WorkSplit,
 } from "../../../src/recipes/mod.ts";
 import { RecipeStage } from "./lock_stage.ts";
-
-setDefaultTimeout(60_000);
 
 const allBut = (perms: number) => [{ perms: Perms.all & ~perms, scheme: "world", id: "anyone" }];
 const unreadable = allBut(Perms.read);

@@ -6,9 +6,9 @@ import { X509Auth } from "../../../src/auth/x509_auth.ts";
 import { Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
-const certificate =
-  parsePemBlocks(readFileSync(new URL("../tls/stores/client.pem", import.meta.url), "utf8")).at(-1)!.der;
+const certificate = parsePemBlocks(readFileSync(locateStore("client.pem"), "utf8")).at(-1)!.der;
 const subject = "CN=cli,O=Zoon";
 const access = new Access([new IpAuth(), new X509Auth(undefined)], false);
 const aclFor = (id: string) => [{ perms: Perms.read, scheme: "x509", id }];

@@ -9,7 +9,7 @@ import { type KnownKey, knownKeys } from "../../../src/config/keys.ts";
 import { load } from "../../kit/load_config.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 
-const root = new URL("../../../", import.meta.url).pathname;
+const root = join(import.meta.dir, "../../../");
 
 const base = "dataDir=/data\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n";
 const members = "server.1=a:1:2\nserver.2=b:1:2\n";

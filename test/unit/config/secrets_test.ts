@@ -2,14 +2,11 @@
  * A configuration shows no secret, in whatever way its lines are damaged: not in errors, notices or what
  * operators may look at.
  */
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { load, type LoadInput } from "../../kit/load_config.ts";
 import { countCases, slowTest } from "../../kit/quick_run.ts";
-
-// Suggestions for misspelt keys take a while on a busy machine.
-setDefaultTimeout(30_000);
 
 const secret = "q7Zx9vKwJ3mB";
 /** Four letters of it in a row are too many. */

@@ -1,4 +1,4 @@
-import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { compare } from "../../../src/consensus/data_order.ts";
 import type { Vote } from "../../../src/consensus/vote.ts";
@@ -6,8 +6,6 @@ import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { ElectionWorld, mayLead, ranking, type Weather } from "../../kit/election_world.ts";
 import type { Disk } from "../../kit/histories.ts";
 import { countCases, slowTest } from "../../kit/quick_run.ts";
-
-setDefaultTimeout(60_000);
 
 const calm: Weather = { latencyMsMax: 5, breaks: 0, crashes: 0, pauses: 0 };
 

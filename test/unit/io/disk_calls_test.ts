@@ -15,7 +15,7 @@ async function loadDiskOfMacOs(): Promise<Disk> {
   const { platform } = process;
   Object.defineProperty(process, "platform", { value: "darwin" });
   try {
-    return (await import(`${import.meta.resolve("../../../src/io/node_disk.ts").slice(7)}?darwin`)).nodeDisk;
+    return (await import(`${import.meta.dir}/../../../src/io/node_disk.ts?darwin`)).nodeDisk;
   } finally {
     Object.defineProperty(process, "platform", { value: platform });
   }

@@ -6,8 +6,9 @@ import type { AddressInfo } from "node:net";
 import { describeDialError } from "../../../src/client/dial_problem.ts";
 import type { TlsOptions } from "../../../src/client/types.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
-const pem = (name: string) => readFileSync(new URL(`../tls/stores/${name}`, import.meta.url), "utf8");
+const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 let server: Server;
 
 beforeAll(async () => {

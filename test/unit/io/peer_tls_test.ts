@@ -13,9 +13,10 @@ import { prepareTlsPeerNetwork } from "../../../src/io/network/peer_network.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { until } from "../../kit/wait.ts";
 import { networkSuite } from "./network_suite.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
 const file = (name: string) => ({
-  path: new URL(`../tls/stores/${name}`, import.meta.url).pathname,
+  path: locateStore(name),
   password: "changeit",
   passwordPath: undefined,
   key: "ssl.keyStore",

@@ -19,9 +19,9 @@ import { readSubject } from "../../../src/tls/certificate.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 import { until } from "../../kit/wait.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
-const storeOf = (name: string) => new URL(`../tls/stores/${name}`, import.meta.url).pathname;
-const pem = (name: string) => readFileSync(storeOf(name), "utf8");
+const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const file = (path: string) => ({ path, password: "changeit", passwordPath: undefined, key: "ssl.keyStore" });
 
 const configOf = (changes: Partial<TlsConfig> = {}): TlsConfig => ({
@@ -29,8 +29,8 @@ const configOf = (changes: Partial<TlsConfig> = {}): TlsConfig => ({
   port: undefined,
   onClientPort: true,
   checksClientHosts: false,
-  keyStore: file(storeOf("keytool.p12")),
-  trustStore: file(storeOf("trust.jks")),
+  keyStore: file(locateStore("keytool.p12")),
+  trustStore: file(locateStore("trust.jks")),
   revokedPath: undefined,
   clientAuth: "need",
   versions: ["TLSv1.2", "TLSv1.3"],
@@ -160,7 +160,7 @@ describe("a port with TLS", () => {
       if (at === sent.length) break;
     }
     expect(at).toBe(sent.length);
-  }, 30_000);
+  });
 
   test("carries several records, and ends in order", async () => {
     const { port } = await serveEcho(configOf());
@@ -196,7 +196,7 @@ describe("a server's certificate", () => {
   slowTest("is replaced without a restart, and the old one stays if the new file is damaged", async () => {
     const directory = makeTempDir();
     const path = join(directory, "server.pem");
-    cpSync(storeOf("plain.pem"), path);
+    cpSync(locateStore("plain.pem"), path);
     const config = configOf({ keyStore: file(path) });
     const errors: LogFields[] = [];
     const logger = {
@@ -209,7 +209,7 @@ describe("a server's certificate", () => {
     await Bun.sleep(1100);
     expect(identity.options).toBe(first);
     expect(errors).toHaveLength(1);
-    cpSync(storeOf("client.pem"), path);
+    cpSync(locateStore("client.pem"), path);
     await Bun.sleep(1100);
     expect(identity.options).not.toBe(first);
   });
@@ -243,15 +243,15 @@ describe("a server's certificate", () => {
       ],
       [
         "a wrong password",
-        { keyStore: { ...file(storeOf("keytool.p12")), password: "x" } },
+        { keyStore: { ...file(locateStore("keytool.p12")), password: "x" } },
         "the password is wrong",
       ],
       [
         "a wrong password for a key",
-        { keyStore: { ...file(storeOf("encrypted.pem")), password: "x" } },
+        { keyStore: { ...file(locateStore("encrypted.pem")), password: "x" } },
         "password",
       ],
-      ["a key store without a key", { keyStore: file(storeOf("ca.pem")) }, "has no private key"],
+      ["a key store without a key", { keyStore: file(locateStore("ca.pem")) }, "has no private key"],
       [
         "an unknown cipher",
         { cipherSuites: ["TLS_NULL"] },

@@ -20,11 +20,11 @@ import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
-const pathOf = (name: string) => new URL(`../tls/stores/${name}`, import.meta.url).pathname;
-const textOf = (name: string) => readFileSync(pathOf(name), "utf8");
+const textOf = (name: string) => readFileSync(locateStore(name), "utf8");
 const storeOf = (name: string) => ({
-  path: pathOf(name),
+  path: locateStore(name),
   password: "changeit",
   passwordPath: undefined,
   key: "ssl.keyStore",
@@ -98,7 +98,7 @@ describe("each certificate of a trust store is trusted by itself", () => {
 });
 
 describe("of several keys in a store, a server takes", () => {
-  const { keys } = readStore(readFileSync(pathOf("three_keys.p12")), "changeit", storeCrypto);
+  const { keys } = readStore(readFileSync(locateStore("three_keys.p12")), "changeit", storeCrypto);
   const chosen = (ms: number) => {
     const { own, untilMs } = chooseKey(keys, ms);
     return [new X509Certificate(own).subject, untilMs];
@@ -119,7 +119,7 @@ describe("of several keys in a store, a server takes", () => {
   });
 
   test("the certificate that is valid, if its key has several", () => {
-    const { keys } = readStore(readFileSync(pathOf("renewed_certificate.pem")), "", storeCrypto);
+    const { keys } = readStore(readFileSync(locateStore("renewed_certificate.pem")), "", storeCrypto);
     const certificates = keys[0].chain;
     const renewedMs = Date.parse(new X509Certificate(certificates[1]).validFrom);
     expect(chooseKey(keys, renewedMs - 1)).toMatchObject({
@@ -170,7 +170,7 @@ test("a revocation list that TLS cannot use, as the root authority is missing, i
     };
     new TlsIdentity({
       ...settingsOf("chain_server.pem", trustStore),
-      revokedPath: pathOf("chain_issuing_crl.pem"),
+      revokedPath: locateStore("chain_issuing_crl.pem"),
     }, logger);
     return missing;
   };

@@ -36,23 +36,26 @@ UNNOTICED queue.ts:3 dropped: removed();`;
     .toEqual(["queue.ts:10 dropped: wake();"]);
 });
 
-test("the mutants since a commit are those of changed lines and of new files", () => {
-  const root = makeTempDir();
-  const git = (...args: string[]) =>
-    runProcessSync(["git", "-c", "user.name=a", "-c", "user.email=a@b", ...args], {
-      mustSucceed: true,
-      cwd: root,
-    });
-  writeFileSync(join(root, "queue.ts"), source);
-  git("init", "--quiet");
-  git("add", ".");
-  git("commit", "--quiet", "--no-gpg-sign", "--message", "first");
-  const files = {
-    "queue.ts": source.replace("#size++", "#size += 2").replace("    this.metrics.added.add(1);\n", ""),
-    "new.ts": "function start() {\n  run();\n}\n",
-  };
-  for (const [file, text] of Object.entries(files)) writeFileSync(join(root, file), text);
-  const mutants = Object.entries(files).flatMap(([file, text]) => mutateLines(file, text, []));
-  expect(describe(keepChanged(mutants, root, "HEAD")))
-    .toEqual(["queue.ts:6 dropped: this.#size += 2;", "new.ts:2 dropped: run();"]);
-});
+test.skipIf(Bun.which("git") === null)(
+  "the mutants since a commit are those of changed lines and of new files",
+  () => {
+    const root = makeTempDir();
+    const git = (...args: string[]) =>
+      runProcessSync(["git", "-c", "user.name=a", "-c", "user.email=a@b", ...args], {
+        mustSucceed: true,
+        cwd: root,
+      });
+    writeFileSync(join(root, "queue.ts"), source);
+    git("init", "--quiet");
+    git("add", ".");
+    git("commit", "--quiet", "--no-gpg-sign", "--message", "first");
+    const files = {
+      "queue.ts": source.replace("#size++", "#size += 2").replace("    this.metrics.added.add(1);\n", ""),
+      "new.ts": "function start() {\n  run();\n}\n",
+    };
+    for (const [file, text] of Object.entries(files)) writeFileSync(join(root, file), text);
+    const mutants = Object.entries(files).flatMap(([file, text]) => mutateLines(file, text, []));
+    expect(describe(keepChanged(mutants, root, "HEAD")))
+      .toEqual(["queue.ts:6 dropped: this.#size += 2;", "new.ts:2 dropped: run();"]);
+  },
+);

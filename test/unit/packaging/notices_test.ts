@@ -9,4 +9,4 @@ slowTest("each part under MIT or BSD has a copyright line and the text of its li
   expect(sections.length).toBeGreaterThan(20);
   const isWhole = (text: string) => /copyright (?:\(c\)|©|\d|[A-Z])/i.test(text) && /AS\s+IS/.test(text);
   expect(sections.filter((text) => !isWhole(text)).map((text) => text.split("\n")[0])).toEqual([]);
-}, 60_000);
+});

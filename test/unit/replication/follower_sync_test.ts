@@ -135,4 +135,4 @@ slowTest("the tree has only what the disk has, whichever call of a TRUNC fails",
     ends.add(follower.finish());
   }
   expect([...ends]).toEqual(["1.6", "1.4", "1.3"]);
-}, 60_000);
+});

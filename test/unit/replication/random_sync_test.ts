@@ -25,7 +25,7 @@ slowTest("followers end up with the leader's tree, however they are synchronized
     }
   }
   for (const [what, count] of Object.entries(seen)) expect([what, count > 0]).toEqual([what, true]);
-}, 180_000);
+});
 
 async function run(seed: number, seen: Record<"DIFF" | "TRUNC" | "SNAP" | "crashes", number>): Promise<void> {
   const random = seededRandom(seed);

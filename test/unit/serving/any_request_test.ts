@@ -42,7 +42,6 @@ test(
       expect(bench.tree.digestMismatches, `seed ${seed}`).toBe(0);
     }
   },
-  60_000,
 );
 
 /** Half of the clients begin as ClickHouse does. */

@@ -391,7 +391,7 @@ describe("truncating the log (TRUNC)", () => {
         (disk, isDone) => expect(isDone ? [states[keep]] : states.slice(keep)).toContain(recovered(disk)),
       );
     }
-  }, 180_000);
+  });
 });
 
 describe("replacing all data by the leader's tree (SNAP)", () => {
@@ -511,7 +511,6 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
         });
       }
     },
-    180_000,
   );
 
   slowTest("writes the tree afterwards if the disk cannot keep up with it", () => {
@@ -617,7 +616,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
         );
       }
     }
-  }, 180_000);
+  });
 
   /** One bit of a log is wrong, or a log is missing. */
   function damagedDisk(damage: (disk: MemoryDisk) => void): ReturnType<typeof copies> {
@@ -658,7 +657,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
         });
       }
     }
-  }, 180_000);
+  });
 
   test("works if the log was damaged since the start", () => {
     for (const damage of damages) {

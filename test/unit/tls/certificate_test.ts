@@ -7,9 +7,9 @@ import { readSubject } from "../../../src/tls/certificate.ts";
 import { DerError, Tag } from "../../../src/tls/der.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { countCases, slowTest } from "../../kit/quick_run.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
-const derOf = (name: string) =>
-  parsePemBlocks(readFileSync(new URL(`stores/${name}`, import.meta.url), "utf8")).at(-1)!.der;
+const derOf = (name: string) => parsePemBlocks(readFileSync(locateStore(name), "utf8")).at(-1)!.der;
 
 describe("the subject of a certificate", () => {
   test("is written as Java does", () => {

@@ -12,8 +12,9 @@ import { type StoreCrypto, StoreError } from "../../../src/tls/store.ts";
 import { describeTlsError } from "../../../src/tls/library_error.ts";
 import { toPem } from "../../../src/tls/pem.ts";
 import { countCases } from "../../kit/quick_run.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
-const bytesOf = (name: string) => new Uint8Array(readFileSync(new URL(`stores/${name}`, import.meta.url)));
+const bytesOf = (name: string) => new Uint8Array(readFileSync(locateStore(name)));
 const read = (name: string, password = "changeit") => readStore(bytesOf(name), password, storeCrypto);
 const server = new X509Certificate(bytesOf("server.pem"));
 const names = (pems: readonly string[]) =>
@@ -96,7 +97,7 @@ describe("a store that cannot be read", () => {
         problem(file, "changeit", name.endsWith(".p12") ? lenient : storeCrypto);
       }
     }
-  }, 60_000);
+  });
 });
 
 /** Makes the digest at the end of a JKS file match its content. */

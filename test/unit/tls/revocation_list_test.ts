@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "bun:test";
 import { toPem } from "../../../src/tls/pem.ts";
 import { isRevoked, readRevocationLists } from "../../../src/tls/revocation_list.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
 // Loaded last, as it needs the first import.
 const { X509CrlGenerator } = await import("@peculiar/x509");
@@ -48,7 +49,7 @@ describe("readRevocationLists()", () => {
 });
 
 test("isRevoked() finds a certificate by its serial number, in the list of its own authority", async () => {
-  const file = readFileSync(new URL("stores/client.pem", import.meta.url), "utf8");
+  const file = readFileSync(locateStore("client.pem"), "utf8");
   const { raw, serialNumber, issuer } = new X509Certificate(
     file.slice(file.indexOf("-----BEGIN CERTIFICATE")),
   );

@@ -1,10 +1,8 @@
 /** The rates of right and wrong verdicts that `docs/internals/bench.md` gives. */
-import { expect, setDefaultTimeout, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { isSlowerBy, type Verdict } from "../../../../cli/bench/comparison.ts";
 import { cold, type Scene, SimulatedRun, steady } from "./_simulated_runs.ts";
 import { slowTest } from "../../../kit/quick_run.ts";
-
-setDefaultTimeout(60_000);
 
 type Way = "against" | "list" | "saved" | "short list";
 type Noise = Omit<Scene, "servers">;

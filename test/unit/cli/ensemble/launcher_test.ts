@@ -18,7 +18,7 @@ import { findFreeBasePort, randomBasePorts } from "../../../../cli/ensemble/port
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { until } from "../../../kit/wait.ts";
 
-const stub = new URL("./_stub_server.ts", import.meta.url).pathname;
+const stub = join(import.meta.dir, "./_stub_server.ts");
 
 let directory = "";
 let ensemble: TestEnsemble;
@@ -126,7 +126,7 @@ describe("an ensemble", () => {
     expect(downs).toEqual(["3 stopped", "1 stopped", "2 stopped"]);
     expect(events.at(-1)).toEqual({ event: "stopped" });
     for (const id of [1, 2, 3]) expect(existsSync(nodePaths(directory, id).pidFile)).toBe(false);
-  }, 30_000);
+  });
 
   slowTest("stops the former leader last, even if it has stepped down by then", async () => {
     const { launcher, events } = ensemble;
@@ -141,7 +141,7 @@ describe("an ensemble", () => {
     rmSync(slow);
     await stopped;
     expect(events.filter((event) => event.event === "node" && event.node.state === "down")).toHaveLength(3);
-  }, 30_000);
+  });
 
   slowTest("continues without a node that has ended by itself, and shows the end of its log", async () => {
     writeFileSync(join(nodePaths(directory, 1).home, "fail"), "");
@@ -152,7 +152,7 @@ describe("an ensemble", () => {
     expect(await ensemble.untilReady()).toMatchObject({ leader: 2 });
     rmSync(join(nodePaths(directory, 1).home, "fail"));
     expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
-  }, 30_000);
+  });
 
   test("looks for the reason of an end only in the log of the last run", async () => {
     const { home, log } = nodePaths(directory, 1);
@@ -160,13 +160,13 @@ describe("an ensemble", () => {
     writeFileSync(join(home, "quit"), "");
     ensemble.launcher.start();
     expect(await ensemble.untilState(1, "down")).toMatchObject({ node: { reason: "ended with code 3" } });
-  }, 30_000);
+  });
 
   test("has failed if no node starts", async () => {
     for (const id of [1, 2, 3]) writeFileSync(join(nodePaths(directory, id).home, "fail"), "");
     ensemble.launcher.start();
     expect(await ensemble.launcher.done).toBe("failed");
-  }, 30_000);
+  });
 });
 
 describe("commands", () => {
@@ -181,7 +181,7 @@ describe("commands", () => {
       "node 2 is started: leader",
     ]);
     expect(await ensemble.states()).toEqual(["follower", "leader", "down"]);
-  }, 30_000);
+  });
 
   slowTest("start gives a node its files again if its directory was removed", async () => {
     ensemble.launcher.start();
@@ -194,7 +194,7 @@ describe("commands", () => {
       "node 1 is started: follower. Its data directory was missing, so it started empty",
     ]);
     expect([join(data, "myid"), config].map((path) => readFileSync(path, "utf8"))).toEqual(["1\n", planned]);
-  }, 30_000);
+  });
 
   test("tell for each node why they cannot be carried out", async () => {
     ensemble.launcher.start();
@@ -216,7 +216,7 @@ describe("commands", () => {
     expect(await ensemble.order("kill", "3", "4")).toEqual([
       "refused: there is no node 4: the nodes are 1, 2, 3",
     ]);
-  }, 30_000);
+  });
 
   slowTest("do not start a node whose port another process uses, and name that process", async () => {
     ensemble.launcher.start();
@@ -231,7 +231,7 @@ describe("commands", () => {
     );
     await new Promise((done) => other.close(done));
     expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
-  }, 30_000);
+  });
 
   slowTest("to start the same node twice at once start it once", async () => {
     ensemble.launcher.start();
@@ -242,7 +242,7 @@ describe("commands", () => {
       "node 1 is started: follower",
       expect.stringMatching(/^not done: /),
     ]);
-  }, 30_000);
+  });
 
   test.if(process.platform === "linux")(
     "pause freezes a process, and resume lets it continue",
@@ -258,7 +258,6 @@ describe("commands", () => {
       await ensemble.order("pause", "1");
       expect(await ensemble.order("stop", "1")).toEqual(["node 1 is stopped"]);
     },
-    30_000,
   );
 
   slowTest("down stops everything before it is answered, and later orders are refused", async () => {
@@ -268,7 +267,7 @@ describe("commands", () => {
     expect(await ensemble.order("kill", "1")).toEqual(["refused: the ensemble is being stopped"]);
     expect(await down).toEqual({ kind: "down" });
     expect(ensemble.events.at(-1)).toEqual({ event: "stopped" });
-  }, 30_000);
+  });
 });
 
 test("a node that was killed from outside is down, with the name of the signal", async () => {
@@ -276,4 +275,4 @@ test("a node that was killed from outside is down, with the name of the signal",
   await ensemble.untilReady();
   process.kill(readPid(nodePaths(directory, 1).pidFile)!, "SIGKILL");
   expect(await ensemble.untilState(1, "down")).toMatchObject({ node: { reason: "ended by SIGKILL" } });
-}, 30_000);
+});

@@ -6,7 +6,7 @@ import { runProcess, startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { slowTest } from "../../../kit/quick_run.ts";
 
-const main = new URL("../../../../cli/main.ts", import.meta.url).pathname;
+const main = join(import.meta.dir, "../../../../cli/main.ts");
 const directory = makeTempDir();
 
 /** Starts `zoon server` with its data under the test's directory. */
@@ -166,7 +166,7 @@ describe("zoon server", () => {
       expect(code).toBe(1);
     }
     taken.stop(true);
-  }, 30_000);
+  });
 
   test.if(process.platform !== "win32")(
     "stops when its parent has ended, with --exit-with-parent",

@@ -11,15 +11,15 @@ import { createServer as createTlsServer } from "node:tls";
 import { runProcess, startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { slowTest } from "../../../kit/quick_run.ts";
+import { locateStore } from "../../../kit/tls_stores.ts";
 
-const main = new URL("../../../../cli/main.ts", import.meta.url).pathname;
-const store = (name: string) => new URL(`../../tls/stores/${name}`, import.meta.url).pathname;
-const pem = (name: string) => readFileSync(store(name), "utf8");
+const main = join(import.meta.dir, "../../../../cli/main.ts");
+const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const directory = makeTempDir();
 
-const stores = `ssl.keyStore.location=${store("keytool.jks")}
+const stores = `ssl.keyStore.location=${locateStore("keytool.jks")}
 ssl.keyStore.password=changeit
-ssl.trustStore.location=${store("trust.p12")}
+ssl.trustStore.location=${locateStore("trust.p12")}
 ssl.trustStore.password=changeit
 4lw.commands.whitelist=*
 preAllocSize=64
@@ -40,7 +40,7 @@ async function zoon(...words: string[]) {
   return out + err;
 }
 
-const identity = ["--ca", store("ca.pem"), "--cert", store("client.pem")];
+const identity = ["--ca", locateStore("ca.pem"), "--cert", locateStore("client.pem")];
 
 describe("a client port with client.portUnification", () => {
   slowTest("tells a client without a certificate that it needs one", async () => {
@@ -48,12 +48,12 @@ describe("a client port with client.portUnification", () => {
       "need",
       "clientPort=0\nclientPortAddress=127.0.0.1\nclient.portUnification=true\n",
     );
-    const flags = ["--ca", store("ca.pem"), "-s", `127.0.0.1:${server.port}`];
+    const flags = ["--ca", locateStore("ca.pem"), "-s", `127.0.0.1:${server.port}`];
     expect(await zoon("shell", ...flags, "ls", "/")).toContain("does not accept this client's certificate");
     const log = join(directory, "need.log");
     writeFileSync(log, await server.stop());
     expect(await zoon("doctor", "--log", log)).toContain("TLS connections were refused");
-  }, 60_000);
+  });
 
   slowTest("if an Apache server closes all clients with TLS, the error explains why", async () => {
     const secure = createTlsServer(
@@ -72,5 +72,5 @@ describe("a client port with client.portUnification", () => {
     const at = `127.0.0.1:${(port.address() as AddressInfo).port}`;
     expect(await zoon("shell", ...identity, "-s", at, "ls", "/")).toContain("authProvider.x509=");
     port.close();
-  }, 60_000);
+  });
 });

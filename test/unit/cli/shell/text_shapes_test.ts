@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { join } from "node:path";
 import { formatAcl, formatPerms, parseAcl } from "../../../../cli/lib/kit/text/acl_text.ts";
 import { formatClientConfig } from "../../../../cli/shell/config_text.ts";
 import { formatLikeJavaDate } from "../../../../cli/lib/kit/text/java_date.ts";
@@ -54,7 +55,7 @@ test("statJson() holds nothing that JSON cannot", () => {
 describe("formatLikeJavaDate()", () => {
   /** Runs in a process of its own, as a time zone is fixed at the start. */
   function inZone(zone: string, ms: number): string {
-    const module = new URL("../../../../cli/lib/kit/text/java_date.ts", import.meta.url).pathname;
+    const module = join(import.meta.dir, "../../../../cli/lib/kit/text/java_date.ts");
     const script = `import { formatLikeJavaDate } from ${
       JSON.stringify(module)
     }; console.log(formatLikeJavaDate(${ms}));`;

@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { loadTlsOptions } from "../../../../../cli/lib/kit/connect/client_tls.ts";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
-
-const store = (name: string) => new URL(`../../../tls/stores/${name}`, import.meta.url).pathname;
+import { locateStore } from "../../../../kit/tls_stores.ts";
 
 describe("TLS of commands", () => {
   test("is off unless something asks for it", () => {
@@ -17,11 +16,11 @@ describe("TLS of commands", () => {
 
   test("takes authority, certificate and key from files of any format", () => {
     for (const ca of ["ca.pem", "openssl_trust.p12", "trust.jks"]) {
-      const options = loadTlsOptions({ ZOON_CA: store(ca), ZOON_KEY_PASSWORD: "changeit" });
+      const options = loadTlsOptions({ ZOON_CA: locateStore(ca), ZOON_KEY_PASSWORD: "changeit" });
       expect(options?.ca).toHaveLength(1);
     }
     for (const cert of ["client.pem", "keytool.p12"]) {
-      const options = loadTlsOptions({ ZOON_CERT: store(cert), ZOON_KEY_PASSWORD: "changeit" });
+      const options = loadTlsOptions({ ZOON_CERT: locateStore(cert), ZOON_KEY_PASSWORD: "changeit" });
       expect([options?.cert, options?.key]).toEqual([
         expect.stringContaining("BEGIN CERTIFICATE"),
         expect.stringContaining("PRIVATE KEY"),
@@ -33,7 +32,7 @@ describe("TLS of commands", () => {
     const directory = makeTempDir();
     const file = join(directory, "client.properties");
     const stores = `zookeeper.ssl.trustStore.location ${
-      store("trust.jks")
+      locateStore("trust.jks")
     }\nzookeeper.ssl.trustStore.password=changeit\n`;
     writeFileSync(file, `zookeeper.client.secure: true\n${stores}`);
     expect(loadTlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
@@ -42,7 +41,7 @@ describe("TLS of commands", () => {
   });
 
   test("comes from the flags of zkCli.sh, and from Kafka's file, too", () => {
-    const stores = [`trustStore.location=${store("trust.jks")}`, "trustStore.password=changeit"];
+    const stores = [`trustStore.location=${locateStore("trust.jks")}`, "trustStore.password=changeit"];
     const flags = ["client.secure=true", ...stores.map((line) => `ssl.${line}`)];
     const variable = flags.map((flag) => `-Dzookeeper.${flag}`).join(" ");
     expect(loadTlsOptions({ CLIENT_JVMFLAGS: variable })?.ca).toHaveLength(1);
@@ -59,8 +58,8 @@ describe("TLS of commands", () => {
   test("prefers the key store for clients in Apache's settings", () => {
     const CLIENT_JVMFLAGS = [
       "client.secure=true",
-      `ssl.keyStore.location=${store("plain.pem")}`,
-      `ssl.client.keyStore.location=${store("client.p12")}`,
+      `ssl.keyStore.location=${locateStore("plain.pem")}`,
+      `ssl.client.keyStore.location=${locateStore("client.p12")}`,
       "ssl.client.keyStore.password=changeit",
     ].map((setting) => `-Dzookeeper.${setting}`).join(" ");
     expect(new X509Certificate(loadTlsOptions({ CLIENT_JVMFLAGS })!.cert!).subject).toContain("CN=cli");
@@ -80,21 +79,26 @@ describe("TLS of commands", () => {
   });
 
   test("uses the key that is valid and for clients, if a store has several", () => {
-    const options = loadTlsOptions({ ZOON_CERT: store("three_keys.p12"), ZOON_KEY_PASSWORD: "changeit" });
+    const options = loadTlsOptions({
+      ZOON_CERT: locateStore("three_keys.p12"),
+      ZOON_KEY_PASSWORD: "changeit",
+    });
     expect(new X509Certificate(options!.cert!).subject).toBe("CN=client");
   });
 
   test("is refused with the file's name if that cannot be used", () => {
     expect(() => loadTlsOptions({ ZOON_CA: "/none.pem" })).toThrow(CliError);
-    expect(() => loadTlsOptions({ ZOON_CERT: store("ca.pem") })).toThrow(
+    expect(() => loadTlsOptions({ ZOON_CERT: locateStore("ca.pem") })).toThrow(
       "ca.pem has no private key: pass the key file with --key",
     );
-    expect(() => loadTlsOptions({ ZOON_CERT: store("encrypted.pem"), ZOON_KEY_PASSWORD: "wrong" })).toThrow(
-      "encrypted.pem cannot be used: the password of its key is wrong or missing",
-    );
-    expect(() => loadTlsOptions({ ZOON_CERT: store("ca.pem"), ZOON_KEY: store("server.pem") })).toThrow(
-      "server.pem has no private key",
-    );
+    expect(() => loadTlsOptions({ ZOON_CERT: locateStore("encrypted.pem"), ZOON_KEY_PASSWORD: "wrong" }))
+      .toThrow(
+        "encrypted.pem cannot be used: the password of its key is wrong or missing",
+      );
+    expect(() => loadTlsOptions({ ZOON_CERT: locateStore("ca.pem"), ZOON_KEY: locateStore("server.pem") }))
+      .toThrow(
+        "server.pem has no private key",
+      );
   });
 });
 
@@ -105,9 +109,9 @@ test("a damaged certificate of an authority is named, in plain words", () => {
 });
 
 test("a variable may hold PEM itself, and no message repeats it", () => {
-  const inVariable = (name: string) => readFileSync(store(name), "utf8").replaceAll("\n", "\\n");
+  const inVariable = (name: string) => readFileSync(locateStore(name), "utf8").replaceAll("\n", "\\n");
   expect(loadTlsOptions({ ZOON_CA: inVariable("ca.pem"), ZOON_CERT: btoa(inVariable("plain.pem")) }))
-    .toEqual(loadTlsOptions({ ZOON_CA: store("ca.pem"), ZOON_CERT: store("plain.pem") }));
+    .toEqual(loadTlsOptions({ ZOON_CA: locateStore("ca.pem"), ZOON_CERT: locateStore("plain.pem") }));
   expect(() => loadTlsOptions({ ZOON_CERT: inVariable("encrypted.pem") }))
     .toThrow(/^the PEM text in the variable cannot be used: the password of its key is wrong or missing$/);
 });

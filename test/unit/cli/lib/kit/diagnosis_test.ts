@@ -3,8 +3,9 @@ import { slowTest } from "../../../../kit/quick_run.ts";
 import { readFileSync } from "node:fs";
 import { diagnose } from "../../../../../cli/lib/kit/connect/diagnosis.ts";
 import { formatConnectFailure } from "../../../../../cli/lib/kit/connect/session.ts";
+import { locateStore } from "../../../../kit/tls_stores.ts";
 
-const pem = (name: string) => readFileSync(new URL(`../../../tls/stores/${name}`, import.meta.url), "utf8");
+const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const listeners: Bun.TCPSocketListener<undefined>[] = [];
 afterEach(() => {
   for (const listener of listeners.splice(0)) listener.stop(true);

@@ -124,7 +124,6 @@ test.each([...cases])(
       expect(server.read(), where + again.err).toEqual(after);
     }
   },
-  60_000,
 );
 
 describe("with new data and a new ACL", () => {
@@ -161,7 +160,6 @@ describe("with new data and a new ACL", () => {
       expect(runs.filter(({ list }) => list("locked").length > 0)).toHaveLength(1);
       expect(runs.at(-1)!.code).toBe(0);
     },
-    60_000,
   );
 
   test.each([
@@ -285,7 +283,6 @@ describe.each(["cp", "mv"])("%s of a large protected tree", (command) => {
         expect(server.read(), where).toEqual(wanted);
       }
     },
-    60_000,
   );
 });
 

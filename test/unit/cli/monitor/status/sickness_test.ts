@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { afterAll, expect } from "bun:test";
+import { join } from "node:path";
 import {
   answerFourLetter,
   FourLetterSettings,
@@ -13,7 +14,7 @@ import { runProcess } from "../../../../kit/process.ts";
 import { statusOf } from "../../../../kit/status.ts";
 import { slowTest } from "../../../../kit/quick_run.ts";
 
-const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
+const main = join(import.meta.dir, "../../../../../cli/main.ts");
 const listeners: Server[] = [];
 afterAll(() => listeners.forEach((listener) => listener.close()));
 
@@ -74,7 +75,7 @@ slowTest.each<[string, SicknessStatus, string, { ready: number; doctor: number }
   const { servers } = JSON.parse(runs[5].text);
   expect(servers[0]).not.toHaveProperty("sickness");
   expect(servers[1]).toMatchObject({ state: "observer", sickness });
-}, 60_000);
+});
 
 slowTest("status and doctor name a slow disk, and what a leader has noticed of its followers", async () => {
   const leader = await server({
@@ -93,7 +94,7 @@ slowTest("status and doctor name a slow disk, and what a leader has noticed of i
     expect(text).toContain("server 2 could not lead: its quorum port zk2:2888 accepts no connections");
     expect(text).toContain("server 3 has acknowledged no write for 2.1 s");
   }
-}, 60_000);
+});
 
 const waiting = (serverId: number, cause: string, reason: string, next: string): Partial<StatusView> => ({
   serving: false,
@@ -127,7 +128,7 @@ slowTest("advice to give up data is shown only while the missing servers do not 
     expect(text).not.toContain("recover-quorum");
     expect(text).toContain("Check the network");
   }
-}, 60_000);
+});
 
 slowTest("while a quorum port is blocked, nobody advises to wait", async () => {
   const electing = (id: number) => waiting(id, "election", "it takes part in an election", "wait");
@@ -139,7 +140,7 @@ slowTest("while a quorum port is blocked, nobody advises to wait", async () => {
     expect(text).not.toMatch(/(Next:|→) wait/);
     expect(text).toContain(`it cannot lead: ${port.reason}`);
   }
-}, 60_000);
+});
 
 slowTest("a server that accepts connections and says nothing is called frozen", async () => {
   const frozen = await listen(() => {});
@@ -147,4 +148,4 @@ slowTest("a server that accepts connections and says nothing is called frozen", 
     const { text } = await zoon(command, "-s", frozen, "--timeout", "1000");
     expect(text).toMatch(new RegExp(`${frozen}: accepts connections .* frozen.* paused container`));
   }
-}, 60_000);
+});

@@ -2,10 +2,11 @@
 import { afterAll, describe, expect } from "bun:test";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 import { createServer, type Server } from "node:net";
+import { join } from "node:path";
 import { runProcess } from "../../../../kit/process.ts";
 import { slowTest } from "../../../../kit/quick_run.ts";
 
-const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
+const main = join(import.meta.dir, "../../../../../cli/main.ts");
 const cwd = makeTempDir();
 const listeners: Server[] = [];
 

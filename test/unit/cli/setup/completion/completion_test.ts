@@ -10,7 +10,7 @@ import { runProcessSync } from "../../../../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
 import { isQuickRun, slowTest } from "../../../../kit/quick_run.ts";
 
-const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
+const main = join(import.meta.dir, "../../../../../cli/main.ts");
 const zoon = (...words: string[]) => runProcessSync([process.execPath, main, ...words]);
 
 describe("zoon completion", () => {
@@ -33,7 +33,6 @@ describe("zoon completion", () => {
       });
       expect(`${out}${err}`).toBe("ensemble\ntext json\ndebug\n");
     },
-    30_000,
   );
 
   test.skipIf(isQuickRun || Bun.which("bash") === null)(
@@ -52,7 +51,6 @@ describe("zoon completion", () => {
       });
       expect(`${out}${err}`).toBe("ensemble\nensemble\n");
     },
-    30_000,
   );
 
   slowTest("completes commands, flags and their values", () => {
