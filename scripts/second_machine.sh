@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Tries the last commit on a machine that has none of this one's programs and habits: a new minimal Debian 13
-# with the newest Node and npm, Docker's hosts file, and an ordinary user.
+# with the newest Node and npm, Docker's hosts file, and an ordinary user. The path of each clone has a space
+# and an accent.
 set -euo pipefail
 umask 022
 
@@ -9,7 +10,7 @@ usage="Usage: sudo bash scripts/second_machine.sh [STEP…]
 Needs Debian or Ubuntu with mmdebstrap, npm and git, and free ports 2181 to 2183. The default is all steps.
 
   start      \"npm start\" and the installs of the README and the guide, as the ordinary user
-  test       \"npm test\" as that user, with only loopback
+  test       \"npm test\" as that user, with only loopback, in a copy without .git and without git
   release    \"npm run release\" as that user, and a try of its files
   workflow   \".ci/install\" and the tests that depend on the machine's programs, as root
   COMMAND    any other text is a command for root, in a clone
@@ -17,6 +18,11 @@ Needs Debian or Ubuntu with mmdebstrap, npm and git, and free ports 2181 to 2183
 MACHINE=DIRECTORY keeps the machine there, for the next run. NODE=24 chooses another Node."
 
 # The steps. They run on the second machine, in a new clone.
+
+# Prints the current directory as a URL.
+url_here() {
+  node --print 'url.pathToFileURL(process.cwd()).href'
+}
 
 start() {
   setsid npm start &
@@ -33,7 +39,7 @@ start() {
   node ../my-app/main.mjs
 
   local from_git
-  from_git=$(grep -o 'npm install .*git+' docs/guide/client.md)file://$PWD
+  from_git=$(grep -o 'npm install .*git+' docs/guide/client.md)$(url_here)
   mkdir ../git-app
   (cd ../git-app && $from_git && cp ../my-app/main.mjs . && node main.mjs && npx zoon --version)
 
@@ -41,8 +47,17 @@ start() {
   wait $ensemble || true
 }
 
+test_without_git() {
+  rm -rf .git
+  mkdir ../bin
+  ln -sf /usr/bin/* ../bin
+  ln -sf /usr/local/bin/* ../bin
+  rm ../bin/git*
+  PATH=$(realpath ../bin) npm test
+}
+
 release() {
-  npm run release -- --url "file://$PWD/dist/release"
+  npm run release -- --url "$(url_here)/dist/release"
   cd dist/release
   sha256sum --check --quiet SHA256SUMS
   sh install.sh
@@ -114,20 +129,23 @@ enter() {
 
 # in_clone USER SCRIPT [--net]
 in_clone() {
-  enter "$1" "$(declare -f start release try_release_as_root); cd $clone; set -x; $2" "${3-}"
+  enter "$1" "$(declare -f url_here start test_without_git release try_release_as_root)
+    cd ${clone@Q}; set -x; $2" "${3-}"
 }
 
 # make_clone USER
 make_clone() {
-  clone=/home/user/$1-$(date +%s)/zoon
+  local folder
+  folder="/home/user/józef projects $1-$(date +%s)"
+  clone=$folder/zoon
   git -c advice.detachedHead=false -c safe.directory='*' clone --quiet --no-local "$root" "$machine$clone"
-  enter root "chown -R $1: ${clone%/*}"
+  enter root "chown -R $1: ${folder@Q}"
 }
 
 run_step() {
   case $1 in
     start) make_clone user && in_clone user start ;;
-    test) make_clone user && in_clone user "npm ci" && in_clone user "npm test" --net ;;
+    test) make_clone user && in_clone user "npm ci" && in_clone user test_without_git --net ;;
     release)
       enter root "apt-get update && apt-get install -y --no-install-recommends \
         adduser buildah curl iproute2 mmdebstrap netavark qemu-user-static uidmap" >/dev/null &&

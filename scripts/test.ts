@@ -161,6 +161,6 @@ const withServers = [
 ];
 // In a full run the suites with servers last as long as the others, so they get half of the cores.
 const jobs = Math.ceil(availableParallelism() / (isAll ? 2 : 1));
-process.exit(
-  await runSuites([withServers, listComputingSuites(jobs)], { isVerbose: isAll || paths.length > 0 }),
-);
+const remark = isQuick ? 'This was a selection of the tests. "npm test -- --all" also runs the rest.' : "";
+const isVerbose = isAll || paths.length > 0;
+process.exit(await runSuites([withServers, listComputingSuites(jobs)], { isVerbose, remark }));

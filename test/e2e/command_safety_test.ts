@@ -3,10 +3,10 @@ import { beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { runZoon, zoonBinary } from "../kit/zoon.ts";
+import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 import { type RunningProcess, runProcessSync } from "../kit/process.ts";
 import { makeTempPath } from "../kit/temporary.ts";
-import { startZoon } from "../kit/zoon.ts";
+import { untilMaxMs } from "../kit/wait.ts";
 import { withoutReport } from "./shell_harness.ts";
 
 const cwd = makeTempPath();
@@ -106,6 +106,6 @@ test("doctor finds a directory and an address that would stop the start", async 
 
 test.if(process.platform === "linux")("a server that could accept no client does not start", () => {
   const script = 'ulimit -n 64; exec "$0" server zoo.cfg';
-  const { code, err } = runProcessSync(["sh", "-c", script, zoonBinary], { cwd, timeoutMs: 30_000 });
+  const { code, err } = runProcessSync(["sh", "-c", script, zoonBinary], { cwd, timeoutMs: untilMaxMs });
   expect([code, err]).toEqual([1, expect.stringContaining("open file limit is 64")]);
 });

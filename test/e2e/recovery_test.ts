@@ -221,7 +221,6 @@ test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and 
   await until(
     "the mirror to refuse",
     () => mirror.err.includes("the copy is left unchanged") || undefined,
-    60_000,
   );
   const listed = await until("the copy to be readable", async () => {
     const { code, out } = await zoon("shell", "-r", "-s", `127.0.0.1:${port}`, "ls", "/");
@@ -294,7 +293,7 @@ test("a mirror says what it gives up for a restore", async () => {
   expect(JSON.parse(out).givenUp).toEqual({ after: "0x100000003", upTo: expect.stringMatching(/^0x1/) });
   await ensemble.start(1, 2, 3);
   const told = /are discarded.*upTo=0x1\w{8}.*version-2\.replaced-/;
-  await until("the mirror to say so", () => told.exec(mirror.err) ?? undefined, 60_000);
+  await until("the mirror to say so", () => told.exec(mirror.err) ?? undefined);
   expect((await mirror.stop()).code).toBe(0);
 });
 

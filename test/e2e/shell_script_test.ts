@@ -21,11 +21,14 @@ const { directory } = fixture;
 const run = (words: readonly string[], options?: RunOptions) =>
   runShell(["-s", fixture.server.address, ...words], options);
 
+/** What `wait` prints if its time was over before it had a reply. */
+const noAnswer = /no server of \S+ answered within/;
+
 /** Runs a command that has a short `--timeout`, until the server answers it in time. */
 const runInTime = (words: readonly string[]) =>
   until("the server to answer in time", async () => {
     const ended = await run(words);
-    return !/answers within|No session within/.test(ended.err) && ended;
+    return !noAnswer.test(ended.err) && ended;
   });
 const textOf = async (path: string) => (await fixture.zk.getData(path)).text;
 
@@ -121,6 +124,7 @@ test("exists, expect and wait end with 1 for no, and with 3 if they could not as
     ),
   );
   expect(codes).toEqual([[1, 3, 3], [1, 3, 3], [1, 3, 3]]);
+  expect((await runShell(["-s", dead, "wait", "/nope", "--timeout", "10ms"])).err).toMatch(noAnswer);
   expect((await runShell(["-s", dead, "--timeout", "300ms", "--wait-for-connection", "quit"])).code).toBe(1);
 });
 

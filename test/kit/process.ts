@@ -1,4 +1,5 @@
 /** Runs other programs. The clean-up kills those that still run. */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
@@ -41,6 +42,15 @@ export interface StartOptions extends RunOptions {
   readonly ownGroup?: boolean;
 }
 
+/** A process, as the error of a failed test shows it. */
+export interface Started {
+  readonly command: readonly string[];
+  readonly err: string;
+}
+
+/** The processes that the current test has started: see test_with_stderr.ts. */
+export const startedByTest: AsyncLocalStorage<Started[]> = new AsyncLocalStorage();
+
 /** Starts a program. @param command The program and its arguments. */
 export function startProcess(command: readonly string[], options: StartOptions = {}): RunningProcess {
   return new RunningProcess(command, options);
@@ -64,6 +74,7 @@ export function runProcessSync(command: readonly string[], options: RunOptions =
     maxBuffer: Infinity,
   });
   const err = (stderr ?? "") + (error?.message ?? "");
+  startedByTest.getStore()?.push({ command, err });
   return checkResult(command, options, { code: toCode(status, signal), out: stdout ?? "", err });
 }
 
@@ -72,14 +83,15 @@ export class RunningProcess implements AsyncDisposable {
   readonly child: ChildProcess;
   /** Resolves when the process has ended and its output is complete. */
   readonly ended: Promise<Finished>;
-  readonly #command: readonly string[];
+  readonly command: readonly string[];
   readonly #ownGroup: boolean;
   readonly #files: readonly string[] | undefined;
   readonly #texts = ["", ""];
   #hasEnded = false;
 
   constructor(command: readonly string[], options: StartOptions) {
-    this.#command = command;
+    this.command = command;
+    startedByTest.getStore()?.push(this);
     this.#ownGroup = options.ownGroup === true && process.platform !== "win32";
     const directory = options.output === "files" ? makeTempDir() : undefined;
     this.#files = directory === undefined ? undefined : [join(directory, "out"), join(directory, "err")];
@@ -141,7 +153,7 @@ export class RunningProcess implements AsyncDisposable {
     maxMs?: number,
   ): Promise<T> {
     const describe = () =>
-      `${what}. Output of ${this.#command.join(" ")}:\n${this.out.slice(-4000)}${this.err.slice(-4000)}`;
+      `${what}. Output of ${this.command.join(" ")}:\n${this.out.slice(-4000)}${this.err.slice(-4000)}`;
     return until(describe, async () => {
       const hadEnded = this.#hasEnded;
       const found = await look();

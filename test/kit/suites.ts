@@ -4,12 +4,13 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join, relative } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { root } from "../../packaging/repository.ts";
 import { startProcess } from "./process.ts";
 import { Progress } from "./progress.ts";
 import { progressVariable } from "./run_variables.ts";
+import { findUnmatchedNames } from "./test_command.ts";
 import { readReport, type Tally } from "./test_report.ts";
 
 /** A program that counts as one test, by its exit code. */
@@ -40,6 +41,8 @@ export interface RunOptions {
   readonly checksSkips?: boolean;
   /** It gets each suite's output, report and timings. Default: `.cache/test-output`. */
   readonly outputDir?: string;
+  /** A line to print before the last one. Default: none. */
+  readonly remark?: string;
   /** It takes one line at a time. Default: `console.log`. */
   readonly print?: (line: string) => void;
 }
@@ -103,6 +106,7 @@ class Run {
       // Tests are skipped on purpose on other systems, so the common variable CI does not decide.
       checksSkips: process.env.ZOON_CHECK_SKIPS === "1",
       outputDir: join(root, ".cache", "test-output"),
+      remark: "",
       print: console.log,
       ...options,
     };
@@ -134,7 +138,7 @@ class Run {
   }
 
   summarize(): number {
-    const { print, isVerbose } = this.#options;
+    const { print, isVerbose, remark } = this.#options;
     print("");
     if (isVerbose) this.#results.forEach(({ line }) => print(line));
     for (const { name, failures } of this.#results) {
@@ -147,6 +151,7 @@ class Run {
     }
     const passed = this.#results.reduce((sum, { passed }) => sum + passed, 0);
     const failed = this.#results.reduce((sum, { failures }) => sum + failures.length, 0);
+    if (remark !== "") print(remark);
     print(`${passed} passed, ${failed} failed`);
     return failed === 0 && passed > 0 ? 0 : 1;
   }
@@ -165,6 +170,10 @@ class Run {
 
   async #runTests(suite: TestSuite): Promise<Tally> {
     const { timeoutMs = defaultTimeoutMs } = suite;
+    const unmatched = findUnmatchedNames(suite.paths.map((path) => resolve(root, path)));
+    if (unmatched.length > 0) {
+      return { passed: 0, skipped: 0, failures: unmatched.map((path) => `${path} matches no test file`) };
+    }
     using progress = new Progress(timeoutMs);
     this.#running.set(suite, progress);
     const report = this.#getFile(suite, "xml");

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { runProcessSync } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
+import { untilMaxMs } from "../../kit/wait.ts";
 import { join } from "node:path";
 
 // It depends on when the runtime reads the size of its pool, which a new version may change.
@@ -28,7 +29,7 @@ test.skipIf(process.platform === "win32")(
       cwd,
       replacesEnv: true,
       env,
-      timeoutMs: 30_000,
+      timeoutMs: untilMaxMs,
     });
     expect(out).toBe("free");
   },

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { slowTest } from "../../kit/quick_run.ts";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import manifest from "../../../package.json";
 import { tryLock } from "../../../packaging/file_lock.ts";
@@ -99,6 +99,31 @@ test.each([
   expect(await runTests({ only })).toMatchObject({ code: 1, failures: expect.stringContaining(problem) });
 });
 
+test("a suite fails if one of its paths matches no test file", async () => {
+  const { code, failures } = await run([[{
+    name: "suite",
+    paths: [...writeTests({ passing }), "test/kit"],
+  }]]);
+  expect([code, failures]).toEqual([1, `! suite │ ${join(root, "test/kit")} matches no test file`]);
+});
+
+slowTest("a failed test of the executable shows the stderr of its own commands", async () => {
+  const file = `${makeTempPath()}_test.ts`;
+  const kit = (name: string) => JSON.stringify(join(root, "test/kit", name));
+  writeFileSync(
+    file,
+    `import { expect, test } from ${kit("test_with_stderr.ts")};
+    import { runProcess } from ${kit("process.ts")};
+    test.concurrent.each(["first", "second"])("%s", async (name) => {
+      const { code } = await runProcess(["sh", "-c", 'echo "the $0 cause" >&2; exit 1', name]);
+      expect(code).toBe(name === "first" ? 0 : 1);
+    });`,
+  );
+  const { failures } = await run([[{ name: "suite", paths: [relative(root, file)] }]]);
+  expect(failures).toMatch(/Received: 1\n.*Stderr of sh .* first:\n.*the first cause/);
+  expect(failures).not.toContain("second");
+});
+
 test("a file that hangs is killed and named", async () => {
   const paths = writeTests({
     looping: `test("loops", () => { for (;;) Bun.sleepSync(1000); });`,
@@ -153,8 +178,25 @@ describe.skipIf(process.platform === "win32").each([[[]], [["--parallel=2", "--n
       expect(err).toMatch(/key_page_test.ts:\n\(pass\)/);
     });
 
+    slowTest("runs a file that the command names through a symbolic link", async () => {
+      const link = makeTempPath();
+      symlinkSync(root, link);
+      const { err } = await runBun(join(link, "scripts/tests/key_page_test.ts"));
+      expect(err).toMatch(/key_page_test.ts:\n\(pass\)/);
+    });
+
+    slowTest.skipIf(process.platform !== "linux").each([
+      ["scripts/tests/key_page_test.ts", "no_such_test.ts"],
+      ["scripts/tests/key_page_test.ts", "test/kit/wait.ts"],
+      ["./scripts/tests/key_page_test.ts", "metric_page_test.ts"],
+      ["./scripts/tests/key_page_test.ts", "./test/kit"],
+    ])("fails if it runs %s, and nothing for %s", async (found, unmatched) => {
+      expect(await runBun(found, unmatched))
+        .toMatchObject({ code: 1, err: expect.stringContaining(`${unmatched} matches no test file`) });
+    });
+
     test("runs only unit tests if the command names none", async () => {
-      const { err } = await runBun("--path-ignore-patterns={test/unit,examples}/**");
+      const { err } = await runBun("--path-ignore-patterns", "{test/unit,examples}/**");
       expect(err).toMatch(/Ran 0 tests across \d{3} files/);
     });
   },
