@@ -1,7 +1,7 @@
 /** The flags of `zoon bench`. `flags.ts` reads their values. */
 import { Option } from "@commander-js/extra-typings";
 import { collect, createWholeNumberParser, parseDurationFlag } from "../lib/kit/flags.ts";
-import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
+import { ensembleDirWithoutFlag } from "../lib/kit/local_ensemble.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
 import { basePortMax, observersMax } from "../lib/servers/ensemble_limits.ts";
 import { CommandWithHints } from "./first_guesses.ts";
@@ -90,7 +90,7 @@ export function defineFlags() {
     )
     .option(
       "--data-dir <dir>",
-      `directory for the servers' files or, without --servers, of a running ensemble (default: ${defaultDataDir})`,
+      `directory for the servers' files or, without --servers, of a running ensemble (default: ${ensembleDirWithoutFlag})`,
     )
     .optionsGroup("Load (to compare values, give a list such as 1,10,1k):")
     .addOption(

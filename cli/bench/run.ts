@@ -187,10 +187,9 @@ class Run {
     const own = ensemble && ownServers.use(this.#startServers(ensemble));
     await own?.ready(signal);
     if (signal.aborted) return undefined;
-    const { servers, findEnsemble } = await chooseTarget(
-      own ? { server: own.hosts } : against ? { server: against } : flags,
-    );
-    const dataDir = own?.dataDir ?? await findEnsemble();
+    const { servers, ensemble: dataDir } = own
+      ? { servers: own.hosts, ensemble: own.dataDir }
+      : await chooseTarget(against ? { server: against } : flags);
     const temporary = own && { directory: dirname(own.dataDir), isInMemory: isInMemory(own.dataDir) };
     const target = { ...await resolveTarget(servers), temporary };
     const local = { dataDir, env: own?.env ?? {}, fsyncDelayMs: ensemble?.fsyncDelayMs ?? 0 };

@@ -14,8 +14,7 @@ import type { ServerFiles } from "./znode_history.ts";
 export async function findServers(
   flags: ConsoleFlags,
 ): Promise<{ hosts: string; ensembleDir: string | null }> {
-  const { servers, findEnsemble } = await chooseTarget(flags);
-  const dataDir = await findEnsemble();
+  const { servers, ensemble: dataDir } = await chooseTarget(flags);
   const ensemble = dataDir === undefined ? undefined : await readEnsemble(dataDir);
   if (flags.dataDir !== undefined && !ensemble?.isRunning) {
     throw failure(`--data-dir ${flags.dataDir}: no ensemble is running there`);

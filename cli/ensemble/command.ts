@@ -1,10 +1,9 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
-import { failure, wrongUsage } from "../lib/kit/errors.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
 import { collect, createMillisecondsParser, createWholeNumberParser } from "../lib/kit/flags.ts";
-import { readServersVariable } from "../lib/kit/connect/named_servers.ts";
-import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
+import { ensembleDirWithoutFlag } from "../lib/kit/local_ensemble.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import type * as Orders from "../lib/servers/ensemble_orders.ts";
@@ -88,7 +87,7 @@ export function defineEnsembleCommand() {
       createWholeNumberParser(0, observersMax),
     )
     .option("--base-port <port>", "first client port; 0 picks free ports (default: 2181)", parseBasePort)
-    .option("--data-dir <dir>", `directory of the ensemble (default: ${defaultDataDir})`)
+    .option("--data-dir <dir>", `directory of the ensemble (default: ${ensembleDirWithoutFlag})`)
     .option("--fresh", "delete the existing ensemble and its data, and create a new one")
     .option(
       "--tls",
@@ -164,17 +163,8 @@ async function runControlCommand(
 ): Promise<void> {
   const { printAnswer } = await import("../lib/servers/servers_answer.ts");
   const orders = await import("../lib/servers/ensemble_orders.ts");
-  process.exitCode = printAnswer(await order(orders, dataDir ?? await findEnsemble()), json === true);
-}
-
-/** @throws {CliError} If `ZOON_SERVER` names servers that belong to no local ensemble. */
-async function findEnsemble(): Promise<string> {
-  const dataDir = await (await import("../lib/kit/connect/target.ts")).chooseEnsemble();
-  const servers = readServersVariable();
-  if (dataDir !== undefined || servers === undefined) return dataDir ?? defaultDataDir;
-  throw failure(
-    `cannot find a local ensemble for ZOON_SERVER=${servers}: name its directory with --data-dir`,
-  );
+  const ensemble = dataDir ?? await (await import("../lib/kit/connect/target.ts")).chooseControlledEnsemble();
+  process.exitCode = printAnswer(await order(orders, ensemble), json === true);
 }
 
 function parseVoterCount(text: string): number {

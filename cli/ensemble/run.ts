@@ -12,7 +12,7 @@ import { CliError, ExitCode, failure, wrongUsage } from "../lib/kit/errors.ts";
 import { hasOutputFailed, reportStdoutFailure } from "../lib/kit/output.ts";
 import { getOwnCommand, getProgramName } from "../lib/kit/self.ts";
 import { announceDefaultEnsemble } from "../lib/kit/default_ensemble.ts";
-import { defaultDataDir, formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
+import { ensembleDirWithoutFlag, formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
 import { readPid } from "../lib/kit/running_ensemble.ts";
 import { chooseDisplay } from "./choose_display.ts";
 import { chooseLayout, describeSizeMismatch } from "./choose_layout.ts";
@@ -42,7 +42,7 @@ import { checkSettings, findIgnoredSettings, parseSettings } from "./settings.ts
  * @throws {CliError} If it cannot start.
  */
 export async function runEnsemble(voters: number | undefined, flags: EnsembleFlags): Promise<void> {
-  const dataDir = flags.dataDir ?? defaultDataDir;
+  const dataDir = flags.dataDir ?? ensembleDirWithoutFlag;
   const notices: string[] = [];
   const found = readLayout(dataDir);
   const before = flags.fresh === true ? undefined : found;

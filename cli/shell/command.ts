@@ -6,7 +6,6 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import type { Expected } from "../lib/kit/expected_word.ts";
 import { collect, createMillisecondsParser } from "../lib/kit/flags.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
-import { readServersVariable, serversVariable } from "../lib/kit/connect/named_servers.ts";
 import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./shell_options.ts";
 
 const more = `
@@ -14,7 +13,7 @@ It has the commands and flags of ZooKeeper's zkCli.sh, and more. "zoon shell hel
 command. Without a command it shows a prompt, or runs a script from -f or a pipe. The manual explains
 variables, transactions and waiting.
 
-Without -s it uses the servers in the variable ${serversVariable}, else your running "zoon ensemble", else
+Without -s it uses the servers in the variable ZOON_SERVER, else your running "zoon ensemble", else
 the installed server, else localhost:2181. -s comes before the command; --server works anywhere.
 Credentials can also come from the variable ${credentialsVariable}, which keeps them out of the output of ps.
 
@@ -103,16 +102,16 @@ export function defineShellCommand() {
           `-f, --var and --check are for scripts, not for a single command such as ${words[0]}`,
         );
       }
-      const named = readServersVariable();
-      const { chooseTarget, findInstalledServer } = await import("../lib/kit/connect/target.ts");
-      const { servers: server } = await chooseTarget({ server: flags.server }, {
-        isZkCli: flags.asZkcli,
-        findOthers: () => findInstalledServer("localhost"),
+      const target = await import("../lib/kit/connect/target.ts");
+      const server = await target.chooseServers(flags.server, {
+        findUsualServers: () => target.findInstalledServer("localhost"),
+        // `zkCli.sh` does not search other directories for an ensemble.
+        ...flags.asZkcli && { findDefaultEnsemble: () => Promise.resolve(undefined) },
       });
       try {
         process.exitCode = await runShell({
           server,
-          serverSource: flags.server !== undefined ? "flag" : named !== undefined ? "variable" : "default",
+          serverSource: target.findNamedServers(flags.server)?.source ?? "default",
           timeoutMs: flags.timeout,
           hasTimeoutFlag: command.getOptionValueSource("timeout") === "cli",
           readOnly: flags.readOnly === true,

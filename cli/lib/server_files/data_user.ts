@@ -5,6 +5,7 @@
 import { realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
+import { lockName } from "../../../src/storage/data_lock.ts";
 import { CliError, failure } from "../kit/errors.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import {
@@ -34,32 +35,36 @@ export function findProcessUsingData(
   { config, dirs, isConfigured }: ServerStorage,
   procDirectory = "/proc",
 ): string | undefined {
-  const directories = resolveDirectories(dirs);
-  for (
-    const pid of listProcEntries(procDirectory).filter((name) =>
-      /^[0-9]+$/.test(name) && Number(name) !== process.pid
-    )
-  ) {
-    const files = listProcEntries(`${procDirectory}/${pid}/fd`).map((descriptor) =>
-      readProcLink(`${procDirectory}/${pid}/fd/${descriptor}`)
-    );
-    const file = files.find((path) => directories.some((directory) => path.startsWith(`${directory}/`)));
-    if (file !== undefined) {
-      return `process ${pid} (${readSystemFile(`${procDirectory}/${pid}/comm`).trim()}) has ${file} open`;
-    }
-    if (
-      findApacheDataDirectories(`${procDirectory}/${pid}`).some((directory) =>
-        directories.includes(directory)
-      )
-    ) {
-      return `process ${pid} is an Apache ZooKeeper server that uses this directory`;
-    }
-  }
+  const user = findDataUser(dirs, procDirectory);
+  if (user !== undefined) return user.description;
   const port = isConfigured ? config.client?.port ?? 0 : 0;
   const owner = port > 0 ? findPortOwner(port, procDirectory) : undefined;
   return owner === undefined || owner.outgoing === true
     ? undefined
     : `${describePortOwner(owner)} is using its client port ${port}`;
+}
+
+/** Finds a process that has a file of these directories open, or an Apache server that uses them. */
+export function findDataUser(
+  dirs: DataDirs,
+  procDirectory = "/proc",
+): { pid: number; description: string } | undefined {
+  const directories = resolveDirectories(dirs);
+  const pids = listProcEntries(procDirectory).map(Number).filter((pid) => pid > 0 && pid !== process.pid);
+  for (const pid of pids) {
+    const files = listProcEntries(`${procDirectory}/${pid}/fd`).map((descriptor) =>
+      readProcLink(`${procDirectory}/${pid}/fd/${descriptor}`)
+    );
+    const file = files.find((path) => directories.some((directory) => path.startsWith(`${directory}/`)));
+    if (file !== undefined) {
+      const name = readSystemFile(`${procDirectory}/${pid}/comm`).trim();
+      return { pid, description: `process ${pid} (${name}) has ${file} open` };
+    }
+    if (findApacheDataDirectories(`${procDirectory}/${pid}`).some((each) => directories.includes(each))) {
+      return { pid, description: `process ${pid} is an Apache ZooKeeper server that uses this directory` };
+    }
+  }
+  return undefined;
 }
 
 /** @throws {CliError} If a running server is using any of these data directories. */
@@ -104,8 +109,14 @@ function realPath(path: string): string {
  *   zkServer.sh's file.
  */
 export function findRunningServerPid(dataDir: string): number | undefined {
-  const identity = readSystemFile(join(dataDir, ".zoon.lock")).split("\n")[0];
+  const identity = readSystemFile(join(dataDir, lockName)).split("\n")[0];
   if (identity !== "" && processIdentity.isRunning(identity)) return Number(identity.split(" ")[0]);
   const pid = Number(readSystemFile(join(dataDir, "zookeeper_server.pid")).trim());
   return pid > 0 && readSystemFile(`/proc/${pid}/cmdline`).includes("zookeeper") ? pid : undefined;
+}
+
+/** True if a running Zoon server holds this very directory, and not the one from which it was copied. */
+export function isLockedHere(dataDir: string): boolean {
+  const [identity, place] = readSystemFile(join(dataDir, lockName)).split("\n");
+  return processIdentity.isRunning(identity) && place === processIdentity.identifyDirectory(dataDir);
 }

@@ -2,7 +2,7 @@
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { getClientTls, useServerTlsStores } from "../kit/connect/client_tls.ts";
 import { type InstalledAddresses, readInstalledAddresses } from "../kit/connect/installed_addresses.ts";
-import { chooseTarget } from "../kit/connect/target.ts";
+import { chooseServers } from "../kit/connect/target.ts";
 import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
 import { collectConfigSources } from "./config_sources.ts";
 import { wrongUsage } from "../kit/errors.ts";
@@ -10,8 +10,8 @@ import { readNamedFile } from "../kit/files/read_named_file.ts";
 
 /** @returns The servers that `status`, `top` and `doctor` ask by default. */
 export async function chooseDefaultServers(): Promise<string> {
-  const findOthers = () => locateInstalledServer()?.all ?? "127.0.0.1:2181";
-  return (await chooseTarget({}, { isVerbose: true, findOthers })).servers;
+  const findUsualServers = () => locateInstalledServer()?.all ?? "127.0.0.1:2181";
+  return await chooseServers(undefined, { isVerbose: true, findUsualServers });
 }
 
 /**

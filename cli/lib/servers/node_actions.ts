@@ -1,5 +1,5 @@
 import { fsyncDelayMs } from "../../../local_ensemble/fsync_delay.ts";
-import { defaultDataDir } from "../kit/local_ensemble.ts";
+import { ensembleDirWithoutFlag } from "../kit/local_ensemble.ts";
 
 /** Actions that cause or undo faults in a local ensemble. `zoon ensemble` and the shell both have them. */
 export const nodeActions = {
@@ -29,4 +29,4 @@ export const undoneStates: Partial<Record<NodeAction, string>> = {
 export const delayHelp = `time added to each fsync, such as 300ms (default: ${fsyncDelayMs.default / 1000}s)`;
 
 export const runningDataDirHelp =
-  `directory of the ensemble (default: ${defaultDataDir} if it exists, else that of the ensemble on port 2181)`;
+  `directory of the ensemble (default: ${ensembleDirWithoutFlag} if it exists, else that of the ensemble on port 2181)`;

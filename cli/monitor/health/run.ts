@@ -5,7 +5,7 @@ import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
 import { explainSickness, findServerProblem, stateOf } from "../../lib/servers/server_status.ts";
-import { readServersVariable } from "../../lib/kit/connect/named_servers.ts";
+import { findNamedServers } from "../../lib/kit/connect/target.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { locateInstalledServer, locateServerByZooCfg } from "../../lib/server_files/installed_server.ts";
 
@@ -46,7 +46,7 @@ export async function runHealth(
 
 /** Uses `ZOON_SERVER` only if it names one server: in a container it may list a whole ensemble. */
 function chooseDefaultServer(): string {
-  const named = readServersVariable();
+  const named = findNamedServers()?.servers;
   if (named !== undefined && !named.includes(",") && !named.startsWith(srvScheme)) return named;
   return locateInstalledServer()?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
 }

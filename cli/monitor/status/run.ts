@@ -1,4 +1,4 @@
-import { readServersVariable } from "../../lib/kit/connect/named_servers.ts";
+import { findNamedServers } from "../../lib/kit/connect/target.ts";
 import type { ExitCode } from "../../lib/kit/errors.ts";
 import { adviseOnStartingServer } from "../../lib/kit/files/installed_config.ts";
 import { writeErr } from "../../lib/kit/output.ts";
@@ -22,7 +22,7 @@ export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags):
     listed?.voters,
   );
   const exitCode = printAnswer(answer, json === true);
-  const isNoneHere = (zooCfg ?? server ?? readServersVariable()) === undefined && answer.nothingListens;
+  const isNoneHere = (zooCfg ?? findNamedServers(server)) === undefined && answer.nothingListens;
   if (isNoneHere && json !== true) writeErr(`\n${adviseOnStartingServer()}.\n`);
   return exitCode;
 }

@@ -1,7 +1,7 @@
 import { basename, join } from "node:path";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { readServersVariable } from "../../lib/kit/connect/named_servers.ts";
+import { findNamedServers } from "../../lib/kit/connect/target.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { getProgramName } from "../../lib/kit/self.ts";
 import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
@@ -23,7 +23,7 @@ export interface SecureFlags {
  * @throws {CliError}
  */
 export async function runSecure(directory: string, flags: SecureFlags): Promise<ExitCode> {
-  const hosts = flags.server ?? readServersVariable();
+  const hosts = findNamedServers(flags.server)?.servers;
   if (hosts === undefined) throw wrongUsage("name all servers: -s host:port,host:port…");
   const servers = await lookUpSrv(readConnectionString(hosts).servers);
   const names = [...new Set(servers.map(({ host }) => host))];

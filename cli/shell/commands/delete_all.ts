@@ -57,7 +57,7 @@ export const deleteAllCommand = defineCommand({
     return {
       text: shell.screen === null || deleted === 0
         ? null
-        : formatSummary(deleted, isDry, done.filter((each) => each.deleted > 0), shell),
+        : await formatSummary(deleted, isDry, done.filter((each) => each.deleted > 0), shell),
       json: () => ({
         ...(paths.length === 1 ? done[0] : { paths: done, deleted }),
         ...(isDry ? { dryRun: true } : {}),
@@ -91,20 +91,27 @@ async function printSubtreePaths(root: string, isJson: boolean, shell: Shell): P
   return count;
 }
 
-function formatSummary(
+async function formatSummary(
   count: number,
   isDry: boolean,
   done: readonly { readonly path: string }[],
   shell: Shell,
-): string {
+): Promise<string> {
   const znodes = formatCount(count, "znode");
   if (isDry) return `${znodes} would be deleted`;
-  const servers = quoteForShell(shell.session.servers);
+  const { servers } = shell.session;
+  // Another terminal has neither this one's directory nor its variables. Unreadable files give no advice,
+  // and no error either, since the znodes are deleted.
+  const { findDataOfServers } = await import("../../lib/server_files/target_data.ts");
+  const dataDir = await findDataOfServers(servers).catch(() => undefined);
+  const flags = `-s ${quoteForShell(servers)}${
+    dataDir === undefined ? "" : ` --data-dir ${quoteForShell(dataDir)}`
+  }`;
   return [
     `Deleted ${znodes}. To get ${
       count === 1 ? "it" : "them"
     } back, run this on a machine that has a server's data:`,
-    ...done.map(({ path }) => `  zoon undelete ${quoteForShell(path)} -s ${servers}`),
+    ...done.map(({ path }) => `  zoon undelete ${quoteForShell(path)} ${flags}`),
   ].join("\n");
 }
 

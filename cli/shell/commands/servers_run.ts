@@ -1,8 +1,5 @@
 /** Implements the shell's `status` and `ensemble` commands. */
-import { chooseTarget, printEnsembleNotice } from "../../lib/kit/connect/target.ts";
-import { failure } from "../../lib/kit/errors.ts";
-import { defaultDataDir } from "../../lib/kit/local_ensemble.ts";
-import { readEnsemble } from "../../lib/kit/running_ensemble.ts";
+import { chooseShellEnsemble } from "../../lib/kit/connect/target.ts";
 import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
 import {
@@ -41,7 +38,7 @@ interface Order {
 
 export async function runEnsembleAction(order: Order, isJson: boolean, shell: Shell): Promise<Answer> {
   const { action, ids, delayMs } = order;
-  const dataDir = await findOwnEnsemble(shell.session.servers, order.dataDir);
+  const dataDir = await chooseShellEnsemble(shell.session.servers, order.dataDir);
   if (action === "status") return await print(await showEnsemble(dataDir), isJson, shell);
   if (action === "down") return await print(await stopLocalEnsemble(dataDir), isJson, shell);
   const answer = await print(await runNodeAction(dataDir, action as NodeAction, ids, delayMs), isJson, shell);
@@ -55,23 +52,6 @@ export async function runEnsembleAction(order: Order, isJson: boolean, shell: Sh
     await Bun.sleep(settlePollMs);
   }
   return answer;
-}
-
-/**
- * @returns The directory of the local ensemble.
- * @throws {CliError} The shell talks to other servers, so a test of a failover would pass without one.
- */
-async function findOwnEnsemble(server: string, named: string | undefined): Promise<string> {
-  // If the default directory holds a stopped ensemble, use that one, as `zoon ensemble kill` does.
-  if (named === undefined && (await readEnsemble(defaultDataDir))?.isRunning === false) return defaultDataDir;
-  const dataDir = await (await chooseTarget({ server, dataDir: named })).findEnsemble();
-  if (dataDir === undefined) {
-    throw failure(
-      `Cannot find a local ensemble for ${server}, which this shell uses. Name its directory with --data-dir`,
-    );
-  }
-  if (named === undefined) printEnsembleNotice(dataDir);
-  return dataDir;
 }
 
 /** Prints a text answer immediately. JSON and problems are returned for the shell to print. */

@@ -1,7 +1,7 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor } from "node:readline";
 import { isatty } from "node:tty";
 import { describeFailure } from "../../lib/kit/error_text.ts";
-import { namedDataDir } from "../../lib/kit/local_ensemble.ts";
+import { ensembleDirFromEnv } from "../../lib/kit/local_ensemble.ts";
 import { signalToExitCode } from "../../lib/kit/process/interruption.ts";
 import { isInForeground } from "../../lib/kit/process/job_control.ts";
 import { listStopSignals } from "../../lib/kit/process/stop_signals.ts";
@@ -168,7 +168,7 @@ class Terminal implements ShellOutput {
       return exitCode;
     }
     // Greet users of `zoon ensemble -- zoon shell` with some commands to try.
-    if (namedDataDir !== undefined && this.#runner instanceof Interpreter) {
+    if (ensembleDirFromEnv !== undefined && this.#runner instanceof Interpreter) {
       this.print("Try: create -e /me, status, ensemble kill leader, stat /me. help lists more.\n");
     }
     this.#nextPrompt();

@@ -5,7 +5,6 @@
  */
 import { Command, Option } from "@commander-js/extra-typings";
 import { collect, parseDurationFlag } from "../flags.ts";
-import { serversVariable } from "./named_servers.ts";
 import { withTlsFlags } from "./tls_flags.ts";
 
 /** Environment variable with credentials. Unlike flags, it does not show in `ps`. */
@@ -32,7 +31,7 @@ export interface ClientFlags extends CredentialFlags {
 }
 
 export const serversHelp =
-  `Without -s it uses the servers in the variable ${serversVariable}, else your running "zoon ensemble",
+  `Without -s it uses the servers in the variable ZOON_SERVER, else your running "zoon ensemble",
 else the installed server, else 127.0.0.1:2181. Credentials can also come
 from the variable ${credentialsVariable}, which keeps them out of the output of ps.`;
 

@@ -4,14 +4,14 @@ import type { ClientFlags } from "./client_flags.ts";
 import { getClientTls } from "./client_tls.ts";
 import { readCredentials } from "./credentials.ts";
 import { openSession, type SessionWait } from "./session.ts";
-import { chooseTarget, type Target } from "./target.ts";
+import { chooseServers } from "./target.ts";
 
-/** The default target is chosen once, so that a second session uses the same servers as the first. */
-let defaultTarget: Promise<Target> | undefined;
+/** The default servers are chosen once, so that a second session uses the same ones as the first. */
+let defaultServers: Promise<string> | undefined;
 
 /** The servers that flags name, or the ones a command uses by default. */
 export async function resolveServers({ server }: Pick<ClientFlags, "server">): Promise<string> {
-  return server ?? (await (defaultTarget ??= chooseTarget({}))).servers;
+  return server ?? await (defaultServers ??= chooseServers());
 }
 
 /**

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readlinkSync } from "node:fs";
+import { normalizeAddress } from "../../../../src/io/network/address.ts";
 import { readSystemFile } from "../../../../src/io/process/system_file.ts";
 
 /** A process that uses a port. */
@@ -8,6 +9,13 @@ export interface PortOwner {
   readonly name: string;
   /** True if the port belongs to an outgoing connection, and so becomes free when that connection closes. */
   readonly outgoing?: true;
+}
+
+interface Socket {
+  readonly inode: string;
+  /** The local address, as `normalizeAddress` writes it. */
+  readonly host: string;
+  readonly isListening: boolean;
 }
 
 const listening = "0A";
@@ -21,11 +29,38 @@ const listening = "0A";
  */
 export function findPortOwner(port: number, procDirectory = "/proc"): PortOwner | undefined {
   if (!existsSync(`${procDirectory}/net/tcp`)) return findOwnerWithSystemTool(port);
-  const { listeners, connections } = findSocketInodes(port, procDirectory);
-  const listener = findSocketOwner(listeners, procDirectory);
-  if (listener !== undefined || listeners.size > 0) return listener;
-  const other = findSocketOwner(connections, procDirectory);
+  const sockets = listSockets(port, procDirectory);
+  const listeners = sockets.filter(({ isListening }) => isListening);
+  if (listeners.length > 0) return findSocketOwner(listeners, procDirectory);
+  const other = findSocketOwner(sockets, procDirectory);
   return other === undefined ? undefined : { ...other, outgoing: true };
+}
+
+/**
+ * Finds what accepts connections to a numeric address of this machine. Servers can share a port if each has
+ * its own address, but only Linux shows that.
+ *
+ * @returns The address to which the socket is bound, or "*" if no socket is bound to this very address; and
+ *   its process, if that can be seen.
+ */
+export function findListener(
+  address: string,
+  port: number,
+  procDirectory = "/proc",
+): { host: string; pid?: number } {
+  if (!existsSync(`${procDirectory}/net/tcp`)) return { host: "*", pid: findOwnerWithSystemTool(port)?.pid };
+  const listeners = listSockets(port, procDirectory).filter(({ isListening }) => isListening);
+  const own = normalizeAddress(address);
+  // In the order in which the kernel prefers them.
+  const hosts = [own, ...own.includes(":") ? [] : ["0.0.0.0"], normalizeAddress("::")];
+  const bound = hosts.find((each) => listeners.some(({ host }) => host === each));
+  const owner = findSocketOwner(listeners.filter(({ host }) => host === bound), procDirectory);
+  return { host: bound === own ? own : "*", pid: owner?.pid };
+}
+
+/** True if this user may see which sockets a process has. The same permission guards its directory. */
+export function canSeeSockets(pid: number): boolean {
+  return readProcLink(`/proc/${pid}/cwd`) !== "";
 }
 
 /** @returns What uses the port, as part of a sentence: `port 2181 is used by <this>`. */
@@ -55,8 +90,9 @@ function findOwnerWithSystemTool(port: number): PortOwner | undefined {
   return pid === undefined ? undefined : { pid: Number(pid), name };
 }
 
-function findSocketOwner(inodes: ReadonlySet<string>, procDirectory: string): PortOwner | undefined {
-  if (inodes.size === 0) return undefined;
+function findSocketOwner(sockets: readonly Socket[], procDirectory: string): PortOwner | undefined {
+  if (sockets.length === 0) return undefined;
+  const inodes = new Set(sockets.map(({ inode }) => inode));
   for (const pid of listProcEntries(procDirectory).filter((name) => /^[0-9]+$/.test(name))) {
     for (const descriptor of listProcEntries(`${procDirectory}/${pid}/fd`)) {
       const target = readProcLink(`${procDirectory}/${pid}/fd/${descriptor}`);
@@ -69,21 +105,24 @@ function findSocketOwner(inodes: ReadonlySet<string>, procDirectory: string): Po
   return undefined;
 }
 
-/** Inodes of the sockets on a port, over IPv4 or IPv6. */
-function findSocketInodes(
-  port: number,
-  procDirectory: string,
-): { listeners: Set<string>; connections: Set<string> } {
-  const listeners = new Set<string>();
-  const connections = new Set<string>();
-  for (const table of ["tcp", "tcp6"]) {
-    for (const line of readSystemFile(`${procDirectory}/net/${table}`).split("\n").slice(1)) {
-      const [, local, , state, , , , , , inode] = line.trim().split(/\s+/);
-      if (local === undefined || parseInt(local.slice(local.lastIndexOf(":") + 1), 16) !== port) continue;
-      (state === listening ? listeners : connections).add(inode);
-    }
-  }
-  return { listeners, connections };
+/** @returns The sockets on a port, over IPv4 or IPv6. */
+function listSockets(port: number, procDirectory: string): Socket[] {
+  const tables = ["tcp", "tcp6"].map((table) => readSystemFile(`${procDirectory}/net/${table}`));
+  return tables.flatMap((table) => table.split("\n").slice(1)).flatMap((line) => {
+    const [, local = "", , state, , , , , , inode] = line.trim().split(/\s+/);
+    const [host, ownPort] = local.split(":");
+    return parseInt(ownPort, 16) === port
+      ? { inode, host: decodeHost(host), isListening: state === listening }
+      : [];
+  });
+}
+
+/** The kernel prints an address as 32-bit words in hexadecimal, little-endian on x64 and arm64. */
+function decodeHost(hex: string): string {
+  const bytes = Buffer.from(hex, "hex").swap32();
+  return bytes.length === 4
+    ? bytes.join(".")
+    : normalizeAddress(bytes.toString("hex").replace(/.{4}(?!$)/g, "$&:"));
 }
 
 /** @returns Names in a directory of /proc; none if it cannot be read. */
