@@ -47,6 +47,20 @@ test("the shell causes no fault in an ensemble that it does not use, and zkCli.s
   expect(run.out).toMatch(/code 127\n[^]*1 {2}standalone/);
 });
 
+test("the advice of deleteall works as printed in a second terminal", async () => {
+  const shell = new TerminalRun([zoonBinary, "ensemble", "1", "--", zoonBinary, "shell"], { columns: 400 });
+  await shell.line(/CONNECTED/);
+  shell.type("create /app precious\rdeleteall /app\r");
+  await shell.line(/^ {2}zoon undelete/);
+  const advice = shell.screen.lines.find((line) => line.startsWith("  zoon undelete"));
+  const script = `zoon() { "$0" "$@"; }; ${advice}`;
+  const { code, err } = await runProcess(["sh", "-c", script, zoonBinary], { cwd: makeDirectory() });
+  expect([code, err]).toEqual([0, ""]);
+  shell.type("get /app\rquit\r");
+  await shell.line("precious");
+  await shell.end();
+});
+
 test.each([[[]], [["shell", "help"]]])("zoon %j fits the screen", async (words) => {
   const run = new TerminalRun([zoonBinary, ...words], { columns: 80, rows: 24 });
   await run.line(/^ {2}zoon help guide|^help <command>/);

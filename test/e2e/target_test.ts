@@ -1,9 +1,10 @@
 /**
- * Each command that takes servers or a directory, against each way to name them. Ensemble A runs on the
- * default ports, and B elsewhere. Both are in a network of the test's own, where those ports are free.
+ * Shows that each command finds the facts for its target: `target_rules_test.ts` tries all combinations of
+ * them. Ensemble A runs on the default ports, and B elsewhere. Both are in a network of the test's own, where
+ * those ports are free.
  */
 import { beforeAll, describe, expect, test } from "bun:test";
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Finished, type RunningProcess, runProcessSync, startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
@@ -19,7 +20,6 @@ const [third, besideA, besideB, besideStopped, besideSingle] = ["third", "a", "b
   .map((name) => join(home, name));
 const [dirA, dirB, dirStopped] = [besideA, besideB, besideStopped].map((it) => join(it, "zoon-ensemble"));
 const addresses = { A: "127.0.0.1:2181", B: "127.0.0.1:3181", single: "127.0.0.1:4181" };
-type Name = keyof typeof addresses;
 
 let launcherA: RunningProcess;
 
@@ -166,18 +166,10 @@ const { A, B } = addresses;
 const ways: [title: string, way: Way, session: string, directory: string, both: string][] = [
   ["nothing", {}, "A", "A", "A"],
   ["nothing, beside B", { cwd: besideB }, "B", "B", "B"],
-  ["-s A, beside B", { cwd: besideB, server: "localhost:2181" }, "A", "", "A"],
   ["-s B", { server: B }, "B", "", "refused"],
-  ["ZOON_SERVER=A", { env: { ZOON_SERVER: A } }, "A", "A", "A"],
   ["ZOON_SERVER=B", { env: { ZOON_SERVER: B } }, "B", "refused", "refused"],
-  ["ZOON_SERVER=A, beside B", { cwd: besideB, env: { ZOON_SERVER: A } }, "A", "B", "A"],
   ["--data-dir B", { dataDir: dirB }, "", "B", "B"],
-  ["--data-dir B, ZOON_SERVER=A", { dataDir: dirB, env: { ZOON_SERVER: A } }, "", "B", "B"],
-  ["--data-dir B, -s B", { dataDir: dirB, server: B }, "", "", "B"],
-  ["--data-dir of a stopped ensemble", { dataDir: dirStopped }, "", "", "refused"],
   ["ZOON_ENSEMBLE_DIR=B", { env: { ZOON_ENSEMBLE_DIR: dirB } }, "B", "B", "B"],
-  ["ZOON_ENSEMBLE_DIR=B, -s A", { env: { ZOON_ENSEMBLE_DIR: dirB }, server: A }, "A", "", "A"],
-  ["nothing, beside a stopped ensemble", { cwd: besideStopped }, "A", "", ""],
 ];
 
 describe.if(hasOwnNetwork)("with two ensembles", () => {
@@ -222,24 +214,70 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
     expect((await zoon("undelete /gone FLAGS", { dataDir: "typo" })).err).toContain("typo does not exist");
   });
 
-  test("a directory that overrides ZOON_SERVER says so", async () => {
-    const { err } = await zoon("undelete /gone --dry-run FLAGS", { dataDir: dirB, env: { ZOON_SERVER: A } });
-    expect(err).toContain(`--data-dir overrides ZOON_SERVER; using ${B}`);
+  test("undelete refuses if the directory and ZOON_SERVER name different servers", async () => {
+    expect(await zoon("undelete /gone FLAGS", { dataDir: dirB, env: { ZOON_SERVER: A } })).toEqual({
+      code: 2,
+      out: "",
+      err: `zoon: ZOON_SERVER is ${A}, but ${dirB} belongs to ${B}: name the servers to write to with -s\n`,
+    });
   });
 
-  test("the data of a single server goes only to that server", async () => {
-    const { undelete } = commands.both;
-    const copy = makeTempDir();
-    cpSync(join(besideSingle, "zoon-data", "version-2"), join(copy, "version-2"), { recursive: true });
-    const expected: [Way, Name | "refused"][] = [
+  test("the data of a single server goes only to that server, and a copy also to ZOON_SERVER", async () => {
+    const [data, copy] = [join(besideSingle, "zoon-data"), makeTempDir()];
+    // The copy has the lock file, too, and a process that only reads it is not its server.
+    cpSync(data, copy, { recursive: true });
+    await using _reader = startProcess(["tail", "-f", ...globSync(`${copy}/version-2/log.*`)]);
+    const expected: [Way, string][] = [
       [{ cwd: besideSingle, server: "localhost:4181" }, "single"],
       [{ cwd: besideSingle, server: B }, "refused"],
-      [{ cwd: besideSingle }, "A"],
-      [{ dataDir: join(besideSingle, "zoon-data") }, "refused"],
-      [{ dataDir: copy, env: { ZOON_SERVER: addresses.single } }, "refused"],
-      [{ dataDir: copy, server: addresses.single }, "single"],
+      [{ dataDir: data }, "refused"],
+      [{ dataDir: data, env: { ZOON_SERVER: B } }, "refused"],
+      [{ dataDir: copy }, "refused"],
+      [{ dataDir: copy, env: { ZOON_SERVER: B, ZOON_ENSEMBLE_DIR: dirB } }, "B with the data of single"],
     ];
-    for (const [way, outcome] of expected) expect([way, await undelete(way)]).toEqual([way, outcome]);
+    for (const [way, outcome] of expected) {
+      expect([way, await commands.both.undelete(way)]).toEqual([way, outcome]);
+    }
+  });
+
+  test("a server with the same port on another address is another server", async () => {
+    const [server, dataDir] = ["127.0.0.2:3181", makeTempDir()];
+    const zooCfg = join(dataDir, "zoo.cfg");
+    const lines = [
+      `dataDir=${dataDir}/data`,
+      "clientPort=3181",
+      "clientPortAddress=127.0.0.2",
+      "admin.enableServer=false",
+    ];
+    writeFileSync(zooCfg, lines.join("\n"));
+    await using second = startZoon(`server ${zooCfg}`);
+    await second.line(/^ready/);
+    for (const line of ["create /gone", "delete /gone"]) await zoon(`shell FLAGS ${line}`, { server });
+    const plan = async (way: Way) => (await zoon("undelete /gone --dry-run FLAGS", way)).err;
+    expect(await plan({ cwd: besideB, server })).toStartWith(`zoon: cannot find the data of ${server} here`);
+    for (const path of [zooCfg, join(dataDir, "data")]) {
+      expect(await plan({ dataDir: path, env: { ZOON_SERVER: server } })).toStartWith(`Dry run on ${server}`);
+      expect(await plan({ dataDir: path, env: { ZOON_SERVER: B } })).toEndWith("to write to with -s\n");
+    }
+  });
+
+  test("a server that this user cannot see is refused, or named if the data has no server", async () => {
+    // From a user namespace, the sockets of processes outside cannot be seen, like those of another user.
+    const directory = makeTempDir();
+    const script = `
+      "$0" server --client-port 5181 >log & trap "kill $!" EXIT
+      until "$0" health -s localhost:5181 --ready; do sleep 0.1; done >/dev/null 2>&1
+      printf 'create /mine\\ndelete /mine\\n' | "$0" shell -s localhost:5181 >/dev/null 2>&1
+      mkdir copy && cp -r zoon-data/version-2 copy
+      for data in zoon-data copy; do "$0" undelete /mine --dry-run --data-dir $data 2>&1 | grep ^zoon:; done`;
+    // Without a launcher's directory, A looks like any other server on port 2181.
+    const hideA = `mount -t tmpfs none "$1" && ${script}`;
+    const command = ["unshare", "--map-root-user", "--mount", "sh", "-c", hideA, zoonBinary, besideA];
+    expect((await start(command, { cwd: directory }).ended).out.split("\n")).toEqual([
+      `zoon: ${A} is not the server of zoon-data: name the servers to write to with -s`,
+      `zoon: using ${A} for the data in copy. Use -s to choose other servers`,
+      "",
+    ]);
   });
 
   test("diff compares servers only with their own past", async () => {

@@ -2,7 +2,7 @@
  * Finds a running server by its data. Apache's server takes no lock, and opens no file until the first write
  * after its start.
  */
-import { realpathSync } from "node:fs";
+import { constants, lstatSync, realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { lockName } from "../../../src/storage/data_lock.ts";
@@ -35,7 +35,7 @@ export function findProcessUsingData(
   { config, dirs, isConfigured }: ServerStorage,
   procDirectory = "/proc",
 ): string | undefined {
-  const user = findDataUser(dirs, procDirectory);
+  const user = findDataUser(dirs, "any", procDirectory);
   if (user !== undefined) return user.description;
   const port = isConfigured ? config.client?.port ?? 0 : 0;
   const owner = port > 0 ? findPortOwner(port, procDirectory) : undefined;
@@ -44,27 +44,39 @@ export function findProcessUsingData(
     : `${describePortOwner(owner)} is using its client port ${port}`;
 }
 
-/** Finds a process that has a file of these directories open, or an Apache server that uses them. */
+/**
+ * Finds a process that has a file of these directories open, or an Apache server that uses them.
+ * @param access With "write", a process that only reads the file does not count.
+ */
 export function findDataUser(
   dirs: DataDirs,
+  access: "any" | "write",
   procDirectory = "/proc",
 ): { pid: number; description: string } | undefined {
   const directories = resolveDirectories(dirs);
   const pids = listProcEntries(procDirectory).map(Number).filter((pid) => pid > 0 && pid !== process.pid);
+  const isInside = (path: string) => directories.some((directory) => path.startsWith(`${directory}/`));
   for (const pid of pids) {
-    const files = listProcEntries(`${procDirectory}/${pid}/fd`).map((descriptor) =>
-      readProcLink(`${procDirectory}/${pid}/fd/${descriptor}`)
+    const links = listProcEntries(`${procDirectory}/${pid}/fd`).map((name) =>
+      `${procDirectory}/${pid}/fd/${name}`
     );
-    const file = files.find((path) => directories.some((directory) => path.startsWith(`${directory}/`)));
-    if (file !== undefined) {
+    const link = links.find((each) =>
+      isInside(readProcLink(each)) && (access === "any" || isOpenForWriting(each))
+    );
+    if (link !== undefined) {
       const name = readSystemFile(`${procDirectory}/${pid}/comm`).trim();
-      return { pid, description: `process ${pid} (${name}) has ${file} open` };
+      return { pid, description: `process ${pid} (${name}) has ${readProcLink(link)} open` };
     }
     if (findApacheDataDirectories(`${procDirectory}/${pid}`).some((each) => directories.includes(each))) {
       return { pid, description: `process ${pid} is an Apache ZooKeeper server that uses this directory` };
     }
   }
   return undefined;
+}
+
+/** The permissions of a link in /proc/PID/fd show how the file was opened. */
+function isOpenForWriting(link: string): boolean {
+  return ((lstatSync(link, { throwIfNoEntry: false })?.mode ?? 0) & constants.S_IWUSR) !== 0;
 }
 
 /** @throws {CliError} If a running server is using any of these data directories. */

@@ -64,7 +64,7 @@ function readData(named: string): Data {
     configFile ? readInstalledAddresses(configFile, isTls) : undefined
   );
   const addresses = getClientTls() === undefined ? plain : secure;
-  const user = findDataUser(files.dirs);
+  const user = findDataUser(files.dirs, "write");
   // In a copy of a running server's directory, the lock file names that server.
   const pid = findRunningServerPid(dataDir) ?? user?.pid;
   return {

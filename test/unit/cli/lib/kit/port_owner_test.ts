@@ -1,8 +1,12 @@
 import { describe, expect, test } from "bun:test";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { describePortOwner, findPortOwner } from "../../../../../cli/lib/kit/process/port_owner.ts";
+import {
+  describePortOwner,
+  findListener,
+  findPortOwner,
+} from "../../../../../cli/lib/kit/process/port_owner.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const header =
@@ -27,6 +31,21 @@ function fakeProc(): string {
   mkdirSync(join(proc, "sys"));
   return proc;
 }
+
+test("the listener of an address is the socket that is bound to it, or else to all addresses", () => {
+  const proc = fakeProc();
+  const mapped = `${"0".repeat(16)}FFFF0000`;
+  const rows = [[`${mapped}0200007F`, 11], [`${"0".repeat(24)}01000000`, 14]] as const;
+  appendFileSync(
+    join(proc, "net", "tcp6"),
+    rows.map(([host, inode]) => row(`${host}:0885`, "0A", inode)).join(""),
+  );
+  expect(findListener("127.0.0.1", 2181, proc)).toEqual({ host: "127.0.0.1", pid: 77 });
+  expect(findListener("127.0.0.2", 2181, proc)).toEqual({ host: "127.0.0.2", pid: 76 });
+  expect(findListener("::1", 2181, proc)).toEqual({ host: "0:0:0:0:0:0:0:1", pid: 76 });
+  expect(findListener("127.0.0.3", 2181, proc)).toEqual({ host: "*", pid: undefined });
+  expect(findListener("127.0.0.3", 2182, proc)).toEqual({ host: "*", pid: 77 });
+});
 
 describe("findPortOwner()", () => {
   test("finds who listens over IPv4 or IPv6, and not who is merely connected", () => {
