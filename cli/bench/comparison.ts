@@ -9,6 +9,7 @@ import {
 } from "./estimates.ts";
 import { pluralizeOperations } from "./goal.ts";
 import { causesFsyncs } from "./load/operations.ts";
+import { computePauseDoubt } from "./outage.ts";
 import { appendVerb } from "./report/names.ts";
 import { formatRatio } from "./report/numbers.ts";
 import type { SavedResult, SavedRun } from "./saved_run.ts";
@@ -188,11 +189,12 @@ function comparePair(
       });
     const sureShare = ([result]: SavedResult[], ms: number) =>
       !isLatency || rate === null || result.excludesTimer ? 1 : Math.max(0.01, 1 - oldTimerMs / ms);
+    const pauseDoubt = (rounds: SavedResult[]) => figure === "pauseMs" ? computePauseDoubt(rounds) : 1;
     // The ratio of the totals differs slightly from the mean ratio of the rounds, so the bounds must cover
     // it.
     const bounds = {
-      low: Math.min(low, ratio) * sureShare(b, after),
-      high: Math.max(high, ratio) / sureShare(a, before),
+      low: Math.min(low, ratio) * sureShare(b, after) / pauseDoubt(a),
+      high: Math.max(high, ratio) / sureShare(a, before) * pauseDoubt(b),
     };
     return [{ ...rest, ratio, ...bounds, figure, operation }];
   });

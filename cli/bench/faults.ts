@@ -12,12 +12,12 @@ import type { NodeAction } from "../lib/servers/node_actions.ts";
 import { isLeading, isServing, type NodeView } from "../lib/servers/node_view.ts";
 import type { Bench, Measurement, RoundSettings } from "./bench.ts";
 import { FaultPhases, type FaultSpan, type PhaseFigures } from "./fault_phases.ts";
-import type { RoundFigures } from "./figures.ts";
 import type { Fault } from "./flags.ts";
 import { machineClockMs } from "./load/cue.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { findMissingWrites, type Writes } from "./missing_writes.ts";
 import { maxOf, medianOf } from "./statistics.ts";
+import { measureOutage, type Outage, type OutageFigures } from "./outage.ts";
 import type { Target } from "./target.ts";
 
 export const remedies = { kill: "start", stop: "start", pause: "resume", cut: "heal", slow: "fast" } as const;
@@ -54,12 +54,9 @@ export interface FaultEvent {
 
 export interface FaultReport {
   /** One entry per fault. Its figures cover the time until the next fault. */
-  readonly events: (FaultEvent & {
+  readonly events: (FaultEvent & Outage & {
     /** Longest wait of a single request. */
     readonly longestWaitMs: number;
-    /** The longest time in which requests waited and none succeeded. `writeSilenceMs` counts only writes. */
-    readonly silenceMs: number;
-    readonly writeSilenceMs: number | null;
   })[];
   /** Rate and latencies before, during, between and after the faults. */
   readonly phases: readonly PhaseFigures[];
@@ -78,13 +75,12 @@ export function isCleanFaultRun({ events, writes }: FaultReport): boolean {
 }
 
 /** @returns The longest outage and the longest request wait during these faults. */
-export function measureOutage(events: FaultReport["events"]): RoundFigures {
-  const longest = (name: "silenceMs" | "writeSilenceMs" | "longestWaitMs") =>
-    maxOf(events.map((event) => event[name] ?? 0));
+export function findWorstOutage(events: FaultReport["events"]): OutageFigures {
+  const longest = (name: keyof Outage | "longestWaitMs") => maxOf(events.map((event) => event[name] ?? 0));
   const stopped = events.some(({ writeSilenceMs }) => writeSilenceMs === null)
     ? { readsStoppedMs: longest("silenceMs") }
     : { writesStoppedMs: longest("writeSilenceMs") };
-  return { ...stopped, pauseMs: longest("longestWaitMs") };
+  return { ...stopped, stoppedMaxMs: longest("stoppedMaxMs"), pauseMs: longest("longestWaitMs") };
 }
 
 /** The faults of one round. */
@@ -187,7 +183,7 @@ export class Faults {
     const faults = this.#report(round, phases.summarize(), await findMissingWrites(bench, round.outcome));
     // Use new znodes in the next round. Otherwise this round's writes could mask writes lost in the next.
     bench.retireTree(load);
-    return { ...round, result: { ...round.result, ...measureOutage(faults.events), faults } };
+    return { ...round, result: { ...round.result, ...findWorstOutage(faults.events), faults } };
   }
 
   /** Waits until the affected servers serve again. Otherwise the next fault might break the quorum. */
@@ -279,16 +275,8 @@ export class Faults {
     const onMachine = (atMs: number) => machineClockMs(this.#beganMs + atMs);
     const events = this.#events.map((event) => {
       const nextMs = this.#events.find(({ atMs }) => atMs > event.atMs + togetherMs)?.atMs ?? Infinity;
-      const span = [onMachine(event.atMs), onMachine(nextMs)] as const;
-      const writeSilence = outcome.measureLongestWriteSilence(...span);
-      const silenceMs = Math.round(outcome.measureLongestSilence(...span).ms);
       const longestWaitMs = Math.round(outcome.longestWaitMs(event.atMs, nextMs));
-      return {
-        ...event,
-        longestWaitMs,
-        silenceMs,
-        writeSilenceMs: writeSilence && Math.round(writeSilence.ms),
-      };
+      return { ...event, longestWaitMs, ...measureOutage(outcome, onMachine(event.atMs), onMachine(nextMs)) };
     });
     return {
       events,

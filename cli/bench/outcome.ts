@@ -24,8 +24,6 @@ export class Outcome {
     p99Ms: [] as (number | null)[],
     maxMs: [] as (number | null)[],
   };
-  /** Median latency of each operation, for each interval in which it had requests. */
-  readonly mediansMs = new Map<OperationName, number[]>();
   ends: readonly WorkerEnd[] = [];
   cpu: CpuUse | null = null;
   /** True if the user stopped the round before its end. */
@@ -33,6 +31,8 @@ export class Outcome {
   /** The longest latency or wait in each interval, including the intervals after the measurement. */
   readonly #waits: { readonly atMs: number; readonly ms: number }[] = [];
   readonly #operations = new Map<OperationName, Tally>();
+  /** For each interval of the measurement, the median latency of each operation that had requests. */
+  readonly #mediansMs: Map<OperationName, number | null>[] = [];
   #atMs = 0;
 
   constructor(load: LoadPlan) {
@@ -42,18 +42,19 @@ export class Outcome {
   /** Merges several rounds into one outcome. */
   static join(load: LoadPlan, rounds: readonly Outcome[]): Outcome {
     const sum = new Outcome(load);
-    for (const { rates, timeline, mediansMs, ends, isStopped } of rounds) {
+    for (const round of rounds) {
+      const { rates, timeline, ends, isStopped } = round;
       for (const [at, rate] of rates.entries()) {
         sum.rates.push(rate);
         for (const name of ["p50Ms", "p99Ms", "maxMs"] as const) sum.timeline[name].push(timeline[name][at]);
+        sum.#mediansMs.push(round.#mediansMs[at]);
       }
-      for (const [name, ms] of mediansMs) sum.mediansMs.set(name, [...sum.mediansMs.get(name) ?? [], ...ms]);
       if (ends.length > 0) {
         sum.ends = ends.map((end, at) => sum.ends[at] ? mergeWorkerReports(sum.ends[at], end) : end);
       }
       sum.isStopped ||= isStopped;
     }
-    for (const name of sum.mediansMs.keys()) {
+    for (const name of new Set(rounds.flatMap(({ operations }) => operations))) {
       sum.#operations.set(name, Tally.of(rounds.flatMap((round) => round.#operations.get(name) ?? [])));
     }
     sum.cpu = averageCpu(rounds.flatMap(({ cpu }) => cpu ?? []));
@@ -67,17 +68,14 @@ export class Outcome {
     const tally = new Tally();
     tally.waitingMs = maxOf(ticks.map(({ waitingMs }) => waitingMs));
     const parts = Map.groupBy(ticks.flatMap(({ operations }) => operations), ({ operation }) => operation);
+    const mediansMs = new Map<OperationName, number | null>();
     for (const [operation, ofWorkers] of parts) {
-      if (!this.#operations.has(operation)) {
-        this.#operations.set(operation, new Tally());
-        this.mediansMs.set(operation, []);
-      }
+      if (!this.#operations.has(operation)) this.#operations.set(operation, new Tally());
       const own = new Tally();
       for (const sum of [own, tally, this.#operations.get(operation)!]) {
         for (const each of ofWorkers) sum.add(each);
       }
-      const medianMs = own.quantileMs(0.5);
-      if (medianMs !== null && isMeasuring) this.mediansMs.get(operation)!.push(medianMs);
+      mediansMs.set(operation, own.quantileMs(0.5));
     }
     const atMs = maxOf(ticks.map((tick) => tick.atMs));
     if (isMeasuring) {
@@ -85,6 +83,7 @@ export class Outcome {
       this.timeline.p50Ms.push(tally.quantileMs(0.5));
       this.timeline.p99Ms.push(tally.quantileMs(0.99));
       this.timeline.maxMs.push(tally.maxMs);
+      this.#mediansMs.push(mediansMs);
     }
     this.#atMs = atMs;
     this.#waits.push({ atMs, ms: tally.maxMs ?? 0 });
@@ -94,6 +93,11 @@ export class Outcome {
   /** The operations that had requests, in the order of their names. */
   get operations(): OperationName[] {
     return operationNames.filter((name) => this.#operations.has(name));
+  }
+
+  /** @returns The median latency of an operation in each interval; null where it had no reply. */
+  listMediansMs(operation: OperationName): (number | null)[] {
+    return this.#mediansMs.map((medians) => medians.get(operation) ?? null);
   }
 
   mergeTallies(of: (operation: OperationName) => boolean = () => true): Tally {

@@ -1,8 +1,9 @@
 /** The figures of a round, as `--json` prints them. All other formats are made from these. */
-import { measureRequests, type RoundFigures } from "./figures.ts";
+import { measureRequests } from "./figures.ts";
 import { isLock } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import type { Tally } from "./load/tally.ts";
+import type { OutageFigures } from "./outage.ts";
 import type { Outcome } from "./outcome.ts";
 import { formatInteger, formatSeconds } from "./report/numbers.ts";
 import { roundToThousandths, sumOf } from "./statistics.ts";
@@ -37,9 +38,12 @@ const withoutReply = new Set([
 /** Upper bounds of the histogram buckets, in µs: four per doubling. The last bucket is unbounded. */
 const edges = Array.from({ length: 101 }, (_, step) => Math.round(16 * 2 ** (step / 4)));
 
+/** Parts of remarks that a report looks for, also in the results that earlier releases have saved. */
 export const notComplete = "The run is not complete";
+export const lostConnectionsEnd = " lost.";
+export const machineSaturated = "This machine was saturated";
 
-export type Result = ReturnType<typeof buildResult> & RoundFigures;
+export type Result = ReturnType<typeof buildResult> & OutageFigures;
 
 /** @param facts What each server reported about itself, in the order of the plan's servers. */
 export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
@@ -51,11 +55,13 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
     measuredMs: roundToThousandths(outcome.measuredMs),
     operations: outcome.operations.map((operation) => {
       const tally = outcome.mergeTallies((each) => each === operation);
+      const timelineMs = outcome.listMediansMs(operation);
       return {
         operation,
         ...measureRequests(tally, outcome.measuredMs),
         errors: tally.errors,
-        mediansMs: outcome.mediansMs.get(operation),
+        mediansMs: timelineMs.filter((ms) => ms !== null),
+        timelineMs,
       };
     }),
     all: { ...measureRequests(all, outcome.measuredMs), failed: all.failed },
@@ -172,7 +178,9 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
     );
   }
   const [lost, expired] = [outcome.sum((end) => end.lostConnections), outcome.sum((end) => end.lostSessions)];
-  if (lost > 0) remarks.push(`${formatCount(lost, "connection")} ${lost === 1 ? "was" : "were"} lost.`);
+  if (lost > 0) {
+    remarks.push(`${formatCount(lost, "connection")} ${lost === 1 ? "was" : "were"}${lostConnectionsEnd}`);
+  }
   if (expired > 0) remarks.push(`${formatCount(expired, "session")} expired.`);
   return remarks;
 }
@@ -188,7 +196,7 @@ function listDisturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof compute
   }
   if (cpu?.othersWereLimit) {
     remarks.push(
-      `This machine was saturated, and other work took ${cpu.others.toFixed(1)} of its ${cpu.cores} cores: ` +
+      `${machineSaturated}, and other work took ${cpu.others.toFixed(1)} of its ${cpu.cores} cores: ` +
         "that limited the result. Measure again when the machine is idle.",
     );
   }

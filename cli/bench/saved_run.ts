@@ -24,6 +24,7 @@ const result = z.object({
       operation: z.string(),
       errors: z.record(z.string(), amount).optional(),
       mediansMs: z.array(amount).optional(),
+      timelineMs: z.array(latency).optional(),
     }),
   ),
   all: figures.extend({ failed: amount }),
@@ -42,6 +43,7 @@ const result = z.object({
     othersWereLimit: z.boolean(),
   }).nullish(),
   ...mapFigures(roundFigures, () => amount.optional()),
+  stoppedMaxMs: amount.optional(),
   excludesTimer: z.boolean().optional(),
   stopped: z.boolean().optional(),
   problem: z.string().nullable(),
@@ -155,6 +157,19 @@ function markStoppedRuns(saved: SavedRun): SavedRun {
   return { ...saved, results, stopped: results.length === 0 || results.some(({ stopped }) => stopped) };
 }
 
+/** @returns The median latency of an operation in each interval; null where it had none, or is not known. */
+export function readTimelineMs(
+  { operations, ratesPerSecond, timeline }: SavedResult,
+  name: string,
+): (number | null)[] {
+  const { timelineMs, mediansMs = [] } = operations.find(({ operation }) => operation === name) ?? {};
+  if (timelineMs !== undefined) return timelineMs;
+  // Earlier releases saved only the medians. Their times are known if each interval with a reply has one.
+  const hasReply = ratesPerSecond.map((_, at) => timeline?.p50Ms[at] !== null);
+  const known = hasReply.filter(Boolean).length === mediansMs.length ? mediansMs.values() : undefined;
+  return hasReply.map((has) => has ? known?.next().value ?? null : null);
+}
+
 /** Merges the rounds of a saved run into one result. Saved runs have no raw samples, so this uses means. */
 export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
   const average = (parts: readonly z.infer<typeof figures>[]) => {
@@ -175,6 +190,7 @@ export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
       ...average(parts),
       errors: Object.fromEntries(countErrors(parts)),
       mediansMs: parts.flatMap(({ mediansMs = [] }) => mediansMs),
+      timelineMs: rounds.flatMap((round) => readTimelineMs(round, operation)),
     })),
     all: { ...average(rounds.map(({ all }) => all)), failed: sumOf(rounds.map(({ all }) => all.failed)) },
     ratesPerSecond: rounds.flatMap(({ ratesPerSecond }) => ratesPerSecond),

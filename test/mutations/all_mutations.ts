@@ -7,12 +7,14 @@ import { io } from "./io.ts";
 import { knownBugs } from "./known_bugs.ts";
 import { limits } from "./limits.ts";
 import type { Mutation } from "./mutation.ts";
+import { outages } from "./outages.ts";
 import { permissions } from "./permissions.ts";
 import { recipes } from "./recipes.ts";
 import { rest } from "./rest.ts";
 import { sessions } from "./sessions.ts";
 import { storage } from "./storage.ts";
 import { subtrees } from "./subtrees.ts";
+import { targets } from "./targets.ts";
 
 /** By area. */
 export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
@@ -29,5 +31,7 @@ export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   recipes,
   permissions,
   subtrees,
+  targets,
+  outages,
   "ClickHouse": clickHouse,
 };

@@ -14,6 +14,7 @@ import type { Decision } from "../decision.ts";
 import { hasTrend } from "../estimates.ts";
 import { isCleanFaultRun } from "../faults.ts";
 import { pluralizeOperations } from "../goal.ts";
+import { adviseOnRareWrites, computePauseDoubt, isLowerBound } from "../outage.ts";
 import { notComplete } from "../result.ts";
 import { sumOf } from "../statistics.ts";
 import { describeFaults, describeOutage } from "./fault_lines.ts";
@@ -86,7 +87,8 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
     const [prefix, isAlone] = [`With ${name}, `, sides.length === 1];
     if (figure === "pauseMs") {
       const rounds = results.filter(({ pauseMs, stopped }) => pauseMs && (!stopped || results.length === 1));
-      return rounds.length === 0 ? [] : (isAlone ? "" : `${name}: `) + describeOutage(rounds);
+      const advice = rounds.some(isLowerBound) ? ` ${adviseOnRareWrites(rounds, parameters)}` : "";
+      return rounds.length === 0 ? [] : (isAlone ? "" : `${name}: `) + describeOutage(rounds) + advice;
     }
     if (figure === "highestRate") {
       const met = isAlone
@@ -220,6 +222,8 @@ function describeFailures({ name, results, faults }: Side): string[] {
 /** @returns Advice on how to narrow the confidence interval. */
 function suggestRemedy(sides: readonly Side[], { source, figure }: Method): string {
   const [{ results, parameters }] = sides;
+  const rare = sides.find(({ results }) => computePauseDoubt(results) > 1);
+  if (rare !== undefined) return adviseOnRareWrites(rare.results, rare.parameters);
   if (source !== "files") {
     const rounds = Math.min(1000, Math.max(figure === "pauseMs" ? 5 : 10, 3 * results.length));
     // With --rounds each round takes the whole duration.

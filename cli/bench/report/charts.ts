@@ -5,7 +5,7 @@ import { latencyFigures, roundFigures } from "../figures.ts";
 import type { Condition } from "../flags.ts";
 import { pluralizeOperations } from "../goal.ts";
 import { tickMs } from "../load/tick.ts";
-import type { SavedResult } from "../saved_run.ts";
+import { readTimelineMs, type SavedResult } from "../saved_run.ts";
 import { maxOf, meanOf, splitEvenly, sumOf } from "../statistics.ts";
 import { formatInteger, formatLatency } from "./numbers.ts";
 
@@ -91,12 +91,10 @@ export function chartVariants(sides: readonly Side[], figure: Method["figure"]):
     title: `Median latency of ${pluralizeOperations([name])}`,
     x: timeAxis,
     y: latencyAxis,
-    lines: sides.map(({ name: side, total: { operations, ratesPerSecond } }) => {
-      const { mediansMs = [] } = operations.find(({ operation }) => operation === name) ?? {};
-      // Plot the medians only if every interval has one. Otherwise their times are unknown.
-      const points = mediansMs.length < ratesPerSecond.length ? [] : plotOverTime(mediansMs, meanOf);
-      return { name: side, points };
-    }),
+    lines: sides.map(({ name: side, total }) => ({
+      name: side,
+      points: plotOverTime(readTimelineMs(total, name), meanOf),
+    })),
   }));
   return [...chartRounds(sides, figure), chartRates(sides), ...latencies].filter(hasValues);
 }

@@ -1,8 +1,9 @@
 /** Says what the faults of a run did to its clients. */
 import type { Side } from "../comparison.ts";
-import { type FaultEvent, measureOutage, remedies } from "../faults.ts";
+import { type FaultEvent, findWorstOutage, remedies } from "../faults.ts";
 import { computeMedians, type RoundFigures } from "../figures.ts";
 import type { Writes } from "../missing_writes.ts";
+import { isLowerBound, type OutageFigures } from "../outage.ts";
 import { formatInteger, formatSeconds } from "./numbers.ts";
 import type { Line } from "./presentation.ts";
 import type { Report } from "./report.ts";
@@ -26,16 +27,17 @@ const roles: Record<string, string> = {
  * @returns For example `Writes stopped for 336 ms; the slowest request took 600 ms.` Of several rounds it
  *   gives the medians and ranges.
  */
-export function describeOutage(rounds: readonly RoundFigures[]): string {
+export function describeOutage(rounds: readonly OutageFigures[]): string {
   const medians = computeMedians(rounds);
   const format = (name: keyof RoundFigures) => {
     const values = rounds.map((round) => round[name]!);
     const range = [Math.min(...values), Math.max(...values)].map(formatInteger).join(" to ");
     return `${formatInteger(medians[name]!)} ms${rounds.length > 1 ? ` (${range})` : ""}`;
   };
+  const bound = rounds.some(isLowerBound) ? "at least " : "";
   const stopped = medians.writesStoppedMs === undefined
-    ? `Reads stopped for ${format("readsStoppedMs")}`
-    : `Writes stopped for ${format("writesStoppedMs")}`;
+    ? `Reads stopped for ${bound}${format("readsStoppedMs")}`
+    : `Writes stopped for ${bound}${format("writesStoppedMs")}`;
   const basis = rounds.length > 1 ? ` These are medians of ${rounds.length} rounds.` : "";
   return `${stopped}; the slowest request took ${format("pauseMs")}.${basis}`;
 }
@@ -52,7 +54,7 @@ export function describeFaults(
     const { fault, problem } = event;
     if (problem !== null) return { style: "red", text: `--fault ${fault} failed: ${problem}.` };
     // With one fault and one round, the report's answer already states the outage.
-    const outage = hasRounds || events.length > 1 ? ` ${describeOutage([measureOutage([event])])}` : "";
+    const outage = hasRounds || events.length > 1 ? ` ${describeOutage([findWorstOutage([event])])}` : "";
     return { text: describeFaultEvent(event, durationMs!) + outage };
   });
   const lost = `Clients lost ${formatCount(lostConnections, "connection")} and ${

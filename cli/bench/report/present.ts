@@ -67,13 +67,14 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
     ...list === "fsync-delay" || fsyncDelayMs === 0 ? [] : [`each fsync delayed by ${fsyncDelayMs} ms`],
     ...set.filter((setting) => !setting.startsWith(`${list}=`)),
   ];
+  const connections = Math.max(...[first, ...others].map(({ parameters }) => parameters.connections));
   const length = describeLength(first, figure) + (others.length > 0 ? " each, in turns" : "");
   return {
     head: [
       `${servers === 0 ? hosts : ensemble.join(", ")}: ${describeLoad(parameters, figure, list)}; ${length}`,
     ],
     facts: [
-      ...report.clusters.length === 1 ? describeServers(report, "server") : [],
+      ...report.clusters.length === 1 ? describeServers(report, "server", connections) : [],
       ...describeLogGrowth(report),
       ...describeFsyncs(report),
       ...describeCpuUse(report.results),
@@ -93,7 +94,9 @@ function describePair(sides: readonly Side[], { files, figure }: Sources, report
   return {
     head: [...heads, describeLoad(sides[0].parameters, figure) + (files ? "" : "; A and B alternating")],
     facts: [
-      ...sides.flatMap((side, at) => describeServers(side, `server ${"AB"[at]}`)),
+      ...sides.flatMap((side, at) =>
+        describeServers(side, `server ${"AB"[at]}`, side.parameters.connections)
+      ),
       ...sides.flatMap((side, at) => describeLogGrowth(side, ` ${"AB"[at]}`)),
       ...report ? describeFsyncs(report) : [],
       ...files

@@ -3,7 +3,7 @@ import { formatBytes, formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Method } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
 import { causesFsyncs, isLock } from "../load/operations.ts";
-import { notComplete, type Result } from "../result.ts";
+import { lostConnectionsEnd, machineSaturated, notComplete, type Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
 import type { Chart } from "./charts.ts";
@@ -87,13 +87,17 @@ export function describeLength(
   }`;
 }
 
-export function describeServers({ clusters: [{ servers }], results }: SavedRun, label: string): Fact[] {
+/** @param connections The most that any variant had. If there are more servers, the last ones get none. */
+export function describeServers(
+  { clusters: [{ servers }], results }: SavedRun,
+  label: string,
+  connections: number,
+): Fact[] {
   const counts = servers.map((_, at) => sumOf(results.map((result) => result.servers?.[at]?.count ?? 0)));
   const all = servers.length > 1 ? sumOf(counts) : 0;
   return servers.map(({ server, mode, version = "version unknown" }, at) => {
-    const share = counts[at] === 0
-      ? "no request succeeded"
-      : `${Math.round(100 * counts[at] / all)} % of the load`;
+    const idle = at < connections ? "no request succeeded" : "got no connection";
+    const share = counts[at] === 0 ? idle : `${Math.round(100 * counts[at] / all)} % of the load`;
     return [label, `${server}: ${[mode, version, all > 0 && share].filter(Boolean).join(", ")}`];
   });
 }
@@ -150,13 +154,13 @@ export function describeMachine({ machine, date, parameters: { seed } }: SavedRu
 export function collectRemarks(runs: readonly { name: string; result: SavedResult }[]): string[] {
   // The answer already mentions an incomplete run, and the connections that a fault broke.
   const isTold = (text: string, { pauseMs }: SavedResult) =>
-    text.startsWith(notComplete) || (pauseMs !== undefined && text.endsWith(" lost."));
+    text.startsWith(notComplete) || (pauseMs !== undefined && text.endsWith(lostConnectionsEnd));
   const all = runs.flatMap(({ name, result }) =>
     (result.remarks ?? []).flatMap((text) => isTold(text, result) ? [] : { name, text })
   );
   const kinds = Map.groupBy(all, ({ text }) => text.replace(/(?<= )[\d.,]+/g, ""));
   return [...kinds.values()].map(([{ name, text }, ...more]) => {
-    if (runs.length === 1 || (more.length === runs.length - 1 && text.startsWith("This machine"))) {
+    if (runs.length === 1 || (more.length === runs.length - 1 && text.startsWith(machineSaturated))) {
       return text;
     }
     return `${name}${

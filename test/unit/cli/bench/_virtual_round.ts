@@ -2,6 +2,7 @@
 import { jest, spyOn } from "bun:test";
 import { parseMix } from "../../../../cli/bench/load/operations.ts";
 import type { LoadPlan } from "../../../../cli/bench/load/plan.ts";
+import type { Outcome } from "../../../../cli/bench/outcome.ts";
 import { buildResult, type Result } from "../../../../cli/bench/result.ts";
 import { runRound } from "../../../../cli/bench/round.ts";
 import { JuteReader } from "../../../../src/jute/reader.ts";
@@ -11,7 +12,7 @@ import { ByteWriter, frame } from "../../../wire/frames.ts";
 import { load } from "./_outcome.ts";
 
 export interface VirtualServer {
-  /** It serves one request after the other, and each takes this long (default: 1 ms). */
+  /** It serves one request after the other, and each takes this long (default: 1 ms). With 0, all at once. */
   readonly serviceMs?: number;
   /** From when to when it answers nothing, from the start of the load. */
   readonly hangsMs?: readonly [number, number];
@@ -57,6 +58,15 @@ export async function runVirtualRound(
   plan: Partial<LoadPlan>,
   servers: readonly VirtualServer[] = [{}],
 ): Promise<Result> {
+  const outcome = await measureVirtualRound(mix, plan, servers);
+  return buildResult(outcome, servers.map((_, port) => ({ server: `virtual:${port}` })));
+}
+
+export async function measureVirtualRound(
+  mix: string,
+  plan: Partial<LoadPlan>,
+  servers: readonly VirtualServer[],
+): Promise<Outcome> {
   const tree = new Tree();
   const queues = servers.map(() => ({ freeMs: 0, work: [] as (() => void)[] }));
   let beganMs = Infinity;
@@ -109,14 +119,14 @@ export async function runVirtualRound(
         const { serviceMs = 1, hangsMs: [fromMs, toMs] = [0, 0] } = servers[at];
         if (nowMs < queue.freeMs || (nowMs - beganMs >= fromMs && nowMs - beganMs < toMs)) continue;
         if (queue.work.length > 0) queue.freeMs = nowMs + serviceMs;
-        queue.work.shift()?.();
+        for (const serve of queue.work.splice(0, serviceMs === 0 ? Infinity : 1)) serve();
       }
       await new Promise(setImmediate);
     }
     const outcome = await round;
     // The use of this machine's cores is not virtual.
     outcome.cpu = null;
-    return buildResult(outcome, servers.map((_, port) => ({ server: `virtual:${port}` })));
+    return outcome;
   } finally {
     jest.useRealTimers();
     connect.mockRestore();

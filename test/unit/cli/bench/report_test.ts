@@ -8,6 +8,9 @@ import {
   parseSizeRange,
 } from "../../../../cli/bench/flags.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
+import { tagOf } from "../../../../cli/bench/load/operations.ts";
+import type { Chart } from "../../../../cli/bench/report/charts.ts";
+import { averageRounds, readTimelineMs } from "../../../../cli/bench/saved_run.ts";
 import { Counters } from "../../../../cli/bench/load/tick.ts";
 import type { CpuUse } from "../../../../cli/bench/machine.ts";
 import { Outcome, Seconds } from "../../../../cli/bench/outcome.ts";
@@ -370,6 +373,49 @@ test("--against has the table of a list, and no chart that merges reads with wri
   ]);
 });
 
+describe("the latency chart of a comparison leaves a gap for an interval without a reply", () => {
+  /** Each interval has replies of these operations, which took 2 ms. */
+  function measure(...intervals: ("get" | "set")[][]) {
+    const outcome = new Outcome(load);
+    outcome.ends = [end];
+    for (const [at, operations] of intervals.entries()) {
+      const counters = new Counters();
+      for (const operation of operations) counters.recordSuccess(tagOf[operation], 2);
+      outcome.add([JSON.parse(JSON.stringify(counters.drainTick(at)))]);
+    }
+    return outcome;
+  }
+  const listValues = (charts: readonly Chart[]) =>
+    charts.slice(1).map(({ lines }) => lines[0].points.map(([, value]) => value));
+
+  test("also for an operation that begins late, or is missing in a round", () => {
+    const rounds = [measure(["get"], [], ["get", "set"]), measure(["get"])].map((each) => roundOf(each));
+    const { presentation } = runOf(readQuestion({ keys: [1, 2] }), [rounds, rounds]);
+    expect(listValues(presentation.charts)).toEqual([[2, null, 2, 2], [null, null, 2, null]]);
+    expect(rounds[0].result.operations.map(({ mediansMs }) => mediansMs)).toEqual([[2, 2], [2]]);
+  });
+
+  test("also for the results of earlier releases, if the times can be told", () => {
+    const { result } = roundOf(measure(["get"], [], ["get", "set"]));
+    const old = {
+      ...result,
+      operations: result.operations.map((each) => ({ ...each, timelineMs: undefined })),
+    };
+    const total = averageRounds([old, old]);
+    expect(readTimelineMs(total, "get")).toEqual([2, null, 2, 2, null, 2]);
+    expect(readTimelineMs(old, "set")).toEqual([null, null, null]);
+  });
+});
+
+test.each([[1, "got no connection"], [2, "no request succeeded"]])(
+  "with %d connections, a second server without load: %s",
+  (connections, reason) => {
+    const outcome = outcomeOf(some, { plan: { connections }, ends: [{ served: [1, 0] }] });
+    const { facts } = plainRunOf(outcome, [{ server: "a:1" }, { server: "b:2" }]).presentation;
+    expect(facts[1]).toEqual(["server", `b:2: version unknown, ${reason}`]);
+  },
+);
+
 test("the answer of a search tells of lower rates that missed, and the page crosses them out", () => {
   const steps = [[1000, 200], [1000, 1], [2000, 200], [2000, 1], [4000, 1], [4100, 200], [4100, 200]]
     .map(([rate, ms]) => roundOf(outcomeOf({ gets: rate, ms }, { plan: { rate } })));
@@ -408,7 +454,7 @@ describe("names from servers and flags", () => {
   } as const;
   const faults = {
     ...harmless,
-    events: [{ ...event, longestWaitMs: 1, silenceMs: 1, writeSilenceMs: null }],
+    events: [{ ...event, longestWaitMs: 1, silenceMs: 1, writeSilenceMs: null, stoppedMaxMs: 1 }],
   };
   const round = roundOf(outcomeOf(some), { faults });
   const { presentation } = runOf(readQuestion({}), [[round]], [{ server: `a${name}`, version: name }]);

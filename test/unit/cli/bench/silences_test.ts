@@ -79,6 +79,10 @@ describe("a silence counts only while a request waits", () => {
     expect(measure([[100, 100.2, true], [400, 400.2, true], [699.8, 700, true], [900, 905]])).toBe(605);
   });
 
+  test("but not across a success: the rest before the next failure does not count", () => {
+    expect(measure([[100, 101, true], [200, 202], [900, 901, true], [910, 912]])).toBe(3);
+  });
+
   test("a request without a reply counts until the end", () => {
     expect(measure([[100, 103], [4000, 7000, true]])).toBe(1000);
   });
