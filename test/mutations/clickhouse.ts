@@ -27,8 +27,8 @@ export const clickHouse: readonly Mutation[] = [
   {
     bug: "a removeRecursive leaves what pending txns create",
     file: removal,
-    from: "  if (changed.length === 0) return znodes;\n",
-    to: "  if (changed.length >= 0) return znodes;\n",
+    from: "if (changed.length > 0) {",
+    to: "if (changed.length < 0) {",
     noticedBy: [writesTest],
   },
   {

@@ -16,7 +16,8 @@ import { isDeletable } from "./delete.ts";
  *
  * The txn has a delete for each znode, children before their parents. So it needs the same permissions as
  * these deletes. It fails with NOTEMPTY if the znodes exceed the request's limit, or the count or size that
- * one txn may have.
+ * one txn may have. The count is checked before the permissions below the znode, so that the error does not
+ * depend on the order in which the znodes are found.
  */
 export const removeRecursive: WriteOp = {
   kind: "write",
@@ -78,7 +79,7 @@ function collectSubtree(
       const acl = isRef ? acls.get(store.aclKeyOf(znode)) : znode.acl;
       if (!access.allows(acl, Perms.delete, authIds)) error = ErrorCode.noAuth;
     }
-    return error === ErrorCode.ok;
+    return error !== ErrorCode.notEmpty;
   };
   add(top);
   const ref = store.find(path.bytes, path.start, path.length);
@@ -88,13 +89,14 @@ function collectSubtree(
       return change === "deleted" || add(change === "same" ? below : change);
     });
   }
-  if (error !== ErrorCode.ok) return error;
+  if (error === ErrorCode.notEmpty) return error;
   // Add the descendants that pending txns create. Sorting by path length puts parents before children.
   const changed = [...pending.listChangedZnodes()].filter((znode) => znode.isBelow(top));
-  if (changed.length === 0) return znodes;
-  const known = new Set(znodes);
-  changed.sort((one, other) => one.pathLength - other.pathLength).every((znode) =>
-    known.has(znode) || add(znode)
-  );
+  if (changed.length > 0) {
+    const known = new Set(znodes);
+    changed.sort((one, other) => one.pathLength - other.pathLength).every((znode) =>
+      known.has(znode) || add(znode)
+    );
+  }
   return error === ErrorCode.ok ? znodes : error;
 }

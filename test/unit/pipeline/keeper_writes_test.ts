@@ -184,6 +184,13 @@ describe("removeRecursive", () => {
     expect(guard("/a/b").run(...removeAll("/a")).error).toBe(ErrorCode.noAuth);
     expect(guard("/a/b/c").run(...removeAll("/a")).error).toBe(ErrorCode.ok);
   });
+
+  test.each(["/a/b", "/a/c"])("reports too many znodes before a missing permission, at %s", (guarded) => {
+    const bench = benchWith("/a", "/a/b", "/a/b/x", "/a/c", "/a/c/x");
+    bench.run(OpCode.setACL, setAclBody(guarded, without(Perms.delete)));
+    expect([4, 5].map((limit) => bench.run(...removeAll("/a", limit)).error))
+      .toEqual([ErrorCode.notEmpty, ErrorCode.noAuth]);
+  });
 });
 
 describe("conditions in a multi", () => {
