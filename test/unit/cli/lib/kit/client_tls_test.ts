@@ -1,11 +1,14 @@
 import { describe, expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { loadTlsOptions } from "../../../../../cli/lib/kit/connect/client_tls.ts";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 import { locateStore } from "../../../../kit/tls_stores.ts";
+
+/** As in zkCli.sh, a space ends a flag. So the path must not contain that of the clone. */
+const locateForJava = (name: string) => relative(process.cwd(), locateStore(name));
 
 describe("TLS of commands", () => {
   test("is off unless something asks for it", () => {
@@ -41,7 +44,7 @@ describe("TLS of commands", () => {
   });
 
   test("comes from the flags of zkCli.sh, and from Kafka's file, too", () => {
-    const stores = [`trustStore.location=${locateStore("trust.jks")}`, "trustStore.password=changeit"];
+    const stores = [`trustStore.location=${locateForJava("trust.jks")}`, "trustStore.password=changeit"];
     const flags = ["client.secure=true", ...stores.map((line) => `ssl.${line}`)];
     const variable = flags.map((flag) => `-Dzookeeper.${flag}`).join(" ");
     expect(loadTlsOptions({ CLIENT_JVMFLAGS: variable })?.ca).toHaveLength(1);
@@ -58,8 +61,8 @@ describe("TLS of commands", () => {
   test("prefers the key store for clients in Apache's settings", () => {
     const CLIENT_JVMFLAGS = [
       "client.secure=true",
-      `ssl.keyStore.location=${locateStore("plain.pem")}`,
-      `ssl.client.keyStore.location=${locateStore("client.p12")}`,
+      `ssl.keyStore.location=${locateForJava("plain.pem")}`,
+      `ssl.client.keyStore.location=${locateForJava("client.p12")}`,
       "ssl.client.keyStore.password=changeit",
     ].map((setting) => `-Dzookeeper.${setting}`).join(" ");
     expect(new X509Certificate(loadTlsOptions({ CLIENT_JVMFLAGS })!.cert!).subject).toContain("CN=cli");
