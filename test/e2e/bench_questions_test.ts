@@ -61,12 +61,11 @@ describe.concurrent("servers", () => {
 describe.concurrent("questions", () => {
   test("a goal finds no more than a server of known capacity can do, and prints the curve", async () => {
     const { code, out, err } = await bench(
-      `-s ${await startMock(1500)} ${brief} --goal p50<200ms --duration 500ms`,
+      `-s ${await startMock(1500)} ${brief} --goal p50<60s --duration 500ms`,
     );
-    const [, rate] = /^The servers meet p50<200ms up to ([\d,.]+) requests per second\./m.exec(out) ?? [];
-    if (rate === undefined) expect(out).toContain("No rate that was tried meets p50<200ms");
-    else expect(Number(rate.replace(",", ""))).toBeLessThan(1650);
-    expect(code).toBe(rate === undefined ? 1 : 0);
+    const [, rate] = /^The servers meet p50<60s up to ([\d,.]+) requests per second\./m.exec(out) ?? [];
+    expect(Number(rate?.replace(",", "")), out).toBeWithin(10, 1650);
+    expect(code).toBe(0);
     expect(err).toMatch(/^ +1,000\/s +p50 .* +(met|missed)$/m);
     expect(out).toMatch(/^ *rate +goal +ops\/s +p50 ms/m);
   });

@@ -299,6 +299,7 @@ describe("zoon bench", () => {
     const { code } = await run.ended;
     const verdicts = run.out.trim().split("\n").filter((line) => /^(PASS|FAIL)\b/.test(line));
     expect(run.out).toMatch(/^(PASS|FAIL) {2}Throughput /m);
+    expect(verdicts).toHaveLength(8);
     const failed = verdicts.some((line) => line.startsWith("FAIL "));
     expect(verdicts.at(-1)).toBe(failed ? "FAIL" : "PASS");
     expect(code).toBe(failed ? 1 : 0);

@@ -1,9 +1,6 @@
-/** `zoon watch` as a process. */
+/** `zoon watch` as a process. What depends on the order of events is in unit/cli/coordinate/. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { writeFileSync } from "node:fs";
-import { makeTempPath } from "../kit/temporary.ts";
 import { connect, type ZooKeeper } from "../../mod.ts";
-import { Perms } from "../../src/protocol/acl.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import { type RunningProcess, runProcess, startProcess } from "../kit/process.ts";
 import { startProxy } from "../kit/proxy.ts";
@@ -65,28 +62,6 @@ describe("zoon watch", () => {
     expect(await watching.ended).toMatchObject({ code: 7 });
   });
 
-  /** @returns A command that prints its input, and then waits until `endRuns` is called. */
-  function holdRuns() {
-    const file = makeTempPath();
-    return {
-      script: `echo "run $(cat)"; until [ -e ${file} ]; do sleep 0.05; done`,
-      endRuns: () => writeFileSync(file, ""),
-    };
-  }
-
-  test("runs a command once more for all changes during a run", async () => {
-    await zk.create("/busy", null);
-    const { script, endRuns } = holdRuns();
-    const watching = startProcess(words("--initial", "--data", "/busy", "--", "sh", "-c", script));
-    await watching.printed("run \n");
-    for (const data of ["1", "2", "3"]) await zk.setData("/busy", data);
-    endRuns();
-    await watching.printed("run 3\n");
-    watching.signal("SIGTERM");
-    await watching.ended;
-    expect(watching.out).toMatch(/^run \n(run 3\n)+$/);
-  });
-
   const showData = [
     "--initial",
     "--once",
@@ -113,19 +88,6 @@ describe("zoon watch", () => {
     await zk.setData("/shown", new Uint8Array([255]));
     expect(JSON.parse((await runProcess(words("/shown", "--json", ...flags))).out))
       .toEqual({ event: "Initial", path: "/shown", zxid: null, data: "/w==", encoding: "base64" });
-  });
-
-  test("runs no command with data that it may not read", async () => {
-    await zk.create("/hidden", "secret");
-    const acl = [{ perms: Perms.all, scheme: "ip", id: "192.0.2.1" }];
-    // A watch needs the permission to read, so the znode loses that permission during the first run.
-    const { script, endRuns } = holdRuns();
-    const watching = startProcess(words("/hidden", "--initial", "--data", "--", "sh", "-c", script));
-    await watching.printed("run secret\n");
-    await zk.setData("/hidden", "new");
-    await zk.setAcl("/hidden", acl);
-    endRuns();
-    expect([(await watching.ended).code, watching.out]).toEqual([1, "run secret\n"]);
   });
 
   /** Watches through a proxy that breaks the connection at the first read of data. */

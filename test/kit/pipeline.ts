@@ -4,10 +4,13 @@ import { DigestAuth } from "../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../src/auth/ip_auth.ts";
 import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { seededRandom } from "../../src/base/random.ts";
+import { JuteReader } from "../../src/jute/reader.ts";
+import { JuteWriter } from "../../src/jute/writer.ts";
 import { Preparation, type PreparationSettings } from "../../src/pipeline/preparation.ts";
+import { decodeStat, type Stat, statBytes } from "../../src/protocol/stat.ts";
 import { DataTree } from "../../src/tree/data_tree.ts";
 import { forEachDescendant } from "../../src/tree/subtree.ts";
-import { ZnodeStore } from "../../src/tree/znode_store.ts";
+import { type ZnodeRef, ZnodeStore } from "../../src/tree/znode_store.ts";
 
 /** TTL znodes are on. */
 const ownerRules = { extendedTypes: true, emulate353Ttl: false };
@@ -34,6 +37,27 @@ export function pathsIn({ store }: DataTree): string[] {
     if (!/^\/zookeeper(\/|$)/.test(path)) paths.push(path);
   });
   return paths.sort();
+}
+
+/** @returns Data, ACL and Stat of all znodes, by path. `owner` also tells containers and TTLs. */
+export function describeZnodes({ store, acls }: DataTree) {
+  const refs = [store.root];
+  forEachDescendant(store, store.root, (ref) => void refs.push(ref));
+  return Object.fromEntries(refs.map((ref) => {
+    const data = store.copyDataOf(ref);
+    return [store.pathOf(ref), {
+      data: data && Buffer.from(data).toString("latin1"),
+      acl: acls.get(store.aclKeyOf(ref)),
+      owner: store.ownerOf(ref),
+      ...readStat(store, ref),
+    }];
+  }));
+}
+
+export function readStat(store: ZnodeStore, ref: ZnodeRef): Stat {
+  const bytes = new JuteWriter(statBytes);
+  store.writeStat(ref, bytes);
+  return decodeStat(new JuteReader(bytes.view()));
 }
 
 /** Logins by digest and address, without a super user. */

@@ -1,4 +1,5 @@
 import { clickHouse } from "./clickhouse.ts";
+import { commands } from "./commands.ts";
 import { consensus } from "./consensus.ts";
 import { damage } from "./damage.ts";
 import { elections } from "./elections.ts";
@@ -9,6 +10,7 @@ import { limits } from "./limits.ts";
 import type { Mutation } from "./mutation.ts";
 import { outages } from "./outages.ts";
 import { permissions } from "./permissions.ts";
+import { pipelining } from "./pipelining.ts";
 import { recipes } from "./recipes.ts";
 import { rest } from "./rest.ts";
 import { sessions } from "./sessions.ts";
@@ -30,8 +32,10 @@ export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   health,
   recipes,
   permissions,
+  pipelining,
   subtrees,
   targets,
   outages,
+  commands,
   "ClickHouse": clickHouse,
 };

@@ -1,0 +1,115 @@
+import type { Mutation } from "./mutation.ts";
+
+const transactions = "test/unit/cli/shell/transactions_test.ts";
+const verdicts = "test/unit/cli/bench/verdicts_test.ts";
+
+/** Makes the mutations of one file that one test notices, from a bug and its `from` and `to`. */
+function listMutations(file: string, test: string, bugs: Record<string, [string, string]>): Mutation[] {
+  return Object.entries(bugs).map(([bug, [from, to]]) => ({ bug, file, from, to, noticedBy: [test] }));
+}
+
+/** The shell, the bench and `zoon watch`. */
+export const commands: readonly Mutation[] = [
+  ...listMutations("cli/shell/commands/set.ts", transactions, {
+    "set -v is ignored in a transaction": ["call.data, call.flags.version),", "call.data),"],
+    "set -s is ignored in a transaction": [
+      "answer: (call, result) => buildAnswer(call,",
+      "answer: (call, result) => buildAnswer({ ...call, flags: { ...call.flags, stat: false }, text: (at) => call.text(at) },",
+    ],
+    "a transaction accepts set --if-different, and ignores it": [
+      '["parents", "if-different"]',
+      '["parents"]',
+    ],
+  }),
+  ...listMutations("cli/shell/commands/delete.ts", transactions, {
+    "delete -v is ignored in a transaction": [
+      "multi.delete(call.text(0), readExpectedVersion(call))",
+      "multi.delete(call.text(0))",
+    ],
+    "the version after the path of delete is ignored in a transaction": [
+      "multi.delete(call.text(0), readExpectedVersion(call))",
+      "multi.delete(call.text(0), call.flags.version)",
+    ],
+  }),
+  ...listMutations("cli/shell/commands/script.ts", transactions, {
+    "check ignores its version in a transaction": [
+      "multi.check(call.text(0), versionOf(call))",
+      "multi.check(call.text(0), -1)",
+    ],
+  }),
+  ...["mode", "sequential", "ttlMs", "acl"].map((option) => ({
+    bug: `create ignores its option ${option} in a transaction`,
+    file: "cli/shell/commands/create.ts",
+    from: "call.data, readCreateOptions(call))",
+    to: `call.data, { ...readCreateOptions(call), ${option}: undefined })`,
+    noticedBy: [transactions],
+  })),
+  ...Object.entries({
+    "-f": 'existing: "refuse"',
+    "--if-different": 'existing: call.flags.force ? "rewrite" : "refuse"',
+    "--delete": "deleteOthers: false",
+    "--no-acls": 'acls: isDirectoryOperand(call.text(1)) ? "inherit" : "compare"',
+  }).map(([flag, option]) => ({
+    bug: `import ${flag} is ignored in a transaction`,
+    file: "cli/shell/commands/import.ts",
+    from: "{ pending });",
+    to: `{ pending, ${option} });`,
+    noticedBy: [transactions],
+  })),
+  ...listMutations("cli/shell/commands/import.ts", transactions, {
+    "import --plan is ignored in a transaction": [
+      "if (reviewed !== undefined) {",
+      "if (reviewed !== undefined && !more.pending) {",
+    ],
+  }),
+
+  ...listMutations("cli/bench/question.ts", verdicts, {
+    "--fail-if-slower is ignored with --against": [
+      "slowerMax: flags.failIfSlower,",
+      "slowerMax: against === undefined ? flags.failIfSlower : undefined,",
+    ],
+    "--fail-if-slower is ignored with a list": [
+      "slowerMax: flags.failIfSlower,",
+      "slowerMax: against === undefined ? undefined : flags.failIfSlower,",
+    ],
+    "--against measures A twice": ['label: "B", against }', 'label: "B" }'],
+  }),
+  ...listMutations("cli/bench/run.ts", verdicts, {
+    "no search finds a rate": ["return { passed, reached:", "return { passed: false, reached:"],
+    "a search forgets the rate that it found": ["highestRate: found.rate ?? 0", "highestRate: 0"],
+    "the verdict does not set the exit code": ["decision = presentation.decision;", ""],
+  }),
+  ...listMutations("cli/bench/run_compare.ts", verdicts, {
+    "bench compare ignores --fail-if-slower": ["slowerMax: flags.failIfSlower", "slowerMax: undefined"],
+  }),
+  ...listMutations("cli/bench/decision.ts", verdicts, {
+    "CANNOT TELL exits with 0": ['"cannot tell": 3', '"cannot tell": 0'],
+  }),
+  ...listMutations("cli/bench/run_check.ts", verdicts, {
+    "bench check drops two of its limits": [
+      "goal: { conditions,",
+      "goal: { conditions: conditions.slice(0, 2),",
+    ],
+    "bench check demands 95 % of the rate": ["conditions, rateMin } }", "conditions } }"],
+  }),
+
+  ...listMutations("cli/coordinate/watch/run.ts", "test/unit/cli/coordinate/watch_test.ts", {
+    "each change during a run starts the command": [
+      "if (this.#command.length > 0) this.#pending.length = 0;",
+      "",
+    ],
+    "watch without a command drops events": [
+      "if (this.#command.length > 0) this.#pending.length = 0;",
+      "this.#pending.length = 0;",
+    ],
+    "runs of the command overlap": ["if (!this.#isRunning) this.#runPending()", "this.#runPending()"],
+    "--timeout does not wait for the command": [
+      "if (this.#isRunning || this.#hasEnded) return;",
+      "if (this.#hasEnded) return;",
+    ],
+    "watch sets no watch in its second session": [
+      "await this.#addWatch();\n      this.#onChange",
+      "this.#onChange",
+    ],
+  }),
+];
