@@ -56,8 +56,8 @@ const shown: Readonly<Record<string, Definitions>> = {
 const hidden: Definitions = {
   "help guide": async () => (await import("./setup/guide/command.ts")).defineGuideCommand(),
   complete: async () => {
-    const { findExpectedShellWord: expectInShell } = await import("./shell/command.ts");
-    return (await import("./setup/completion/command.ts")).defineCompleteCommand(expectInShell);
+    const { findExpectedShellWord } = await import("./shell/command.ts");
+    return (await import("./setup/completion/command.ts")).defineCompleteCommand(findExpectedShellWord);
   },
   "server-worker": async () => (await import("./server/worker/command.ts")).defineServerWorkerCommand(),
   "kerberos-ticket": async () => (await import("./server/kerberos_ticket.ts")).defineKerberosTicketCommand(),

@@ -19,7 +19,7 @@ async function resolveArguments(calledAs: string, given: readonly string[]): Pro
   if (!sourcesEnvFiles(calledAs)) return translateScriptCall(calledAs, given);
   return translateScriptCall(
     calledAs,
-    (await import("./setup/zk_scripts/link.ts")).translateLinkInvocation(calledAs, given),
+    (await import("./setup/zk_scripts/link.ts")).replaceProcessWithScript(calledAs, given),
   );
 }
 

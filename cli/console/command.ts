@@ -46,8 +46,8 @@ export function defineConsoleCommand() {
     .action(async (flags) => {
       const { printDeleted: path, logDir: logs, snapshotDir: snapshots = logs } = flags;
       if (path !== undefined && logs !== undefined && snapshots !== undefined) {
-        const { printDeletedSubtree: printDeleted } = await import("./deleted_subtree.ts");
-        return printDeleted(path, { logs, snapshots });
+        const { printDeletedSubtree } = await import("./deleted_subtree.ts");
+        return printDeletedSubtree(path, { logs, snapshots });
       }
       const { runConsole } = await import("./run.ts");
       process.exitCode = await runConsole(flags);

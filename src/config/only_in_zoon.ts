@@ -41,7 +41,7 @@ export function reportSettingsApacheIgnores(entries: readonly ConfigEntry[]): Co
   }
   if (flags.length === 0) return notices;
   const message =
-    "Apache ZooKeeper ignores these keys in zoo.cfg. If Apache servers join this ensemble or ever open this " +
+    "Apache ZooKeeper ignores these keys in zoo.cfg. If Apache servers are in this ensemble or ever open this " +
     "data, start them with the same values in SERVER_JVMFLAGS";
   return [...notices, makeWarning(message, { flags: flags.join(" ") })];
 }

@@ -189,8 +189,8 @@ export class Election {
     this.#endRound();
   }
 
-  /** Adopts the leader that a reconfiguration designated, without an election. */
-  adoptDesignatedLeader(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
+  /** Takes a vote as the result: at the end of each election, or if a reconfiguration designates a leader. */
+  settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.#endRound();
     this.#unfinishedWith = undefined;
     this.#state = state;
@@ -495,7 +495,7 @@ export class Election {
     this.#hasVouched = this.#awaitsUntilMs < Infinity &&
       (isCandidate || (!this.#abstains && this.#proposal.leader === leader));
     this.#effects.decided(vote, state);
-    this.adoptDesignatedLeader(state, vote);
+    this.settle(state, vote);
   }
 
   #beginRound(nowMs: number): void {

@@ -64,6 +64,9 @@ export interface InitialVote {
   /** Newest zxid in the server's log, committed or not; `untrustedZxid` if the server must not be elected. */
   readonly zxid: number;
   readonly peerEpoch: number;
-  /** Until this time (monotonic ms, may be Infinity), the election ends only if all voters are present. */
+  /**
+   * Until this time (monotonic ms, may be Infinity), this server's own vote counts only if all voters are
+   * present. The election still ends if it finds a leader that has a quorum without this server.
+   */
   readonly awaitsAllUntilMs: number;
 }

@@ -270,7 +270,8 @@ export class LearnerProtocol {
     this.#epoch = epoch;
     let isAck = hasVouched;
     if (epoch > this.#acceptedEpoch) {
-      // The accepted epoch is written only if this server's ack counts towards the quorum.
+      // Write the accepted epoch now only if this server's ack counts towards the quorum. Otherwise
+      // `#onNewLeader` writes it.
       if (!isObserver && hasVouched) this.#acceptEpoch();
     } else {
       // This epoch was accepted earlier, and a second ack must not count (ZOOKEEPER-1343).

@@ -145,7 +145,7 @@ export class Voter {
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.#progress = noProgress;
     this.#onSettled();
-    this.#election.adoptDesignatedLeader(state, vote);
+    this.#election.settle(state, vote);
   }
 
   /** Called when the leader's epoch is established. */

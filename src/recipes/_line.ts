@@ -177,7 +177,7 @@ export class LockDeadline extends Deadline {
   }
 }
 
-/** The waiting line for a lock: the participants' znodes below one parent. */
+/** The waiting line for a lock, a semaphore or an election: the participants' znodes below one parent. */
 export interface Line {
   readonly session: RecipeSession;
   readonly parent: string;

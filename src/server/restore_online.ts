@@ -22,7 +22,7 @@ export interface OnlineRestore {
 /**
  * Receives a snapshot, checks it, and makes it the first state of a new epoch.
  *
- * @returns The history of the tree, for `replacingData`.
+ * @returns The history of the tree, for `replaceDataInSteps`.
  * @throws {RestoreError} If the snapshot is not complete and exact, or cannot be written to disk.
  */
 export async function readUploadedSnapshot(

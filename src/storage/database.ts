@@ -233,7 +233,7 @@ export class Database {
    * Reads the state from the disk, and writes the first snapshot if there is none. A member with damaged data
    * gets an empty tree, and changes no file: the missing ones may be put back.
    *
-   * @param disk The same disk as in the parts, with its blocking calls.
+   * @param disk The same disk as in the options, with its blocking calls.
    * @param beforeFirstSnapshot Adds to the tree what no txn adds, such as the membership.
    * @throws {RecoveryError | CorruptLogError | DiskError}
    */

@@ -52,7 +52,10 @@ import type { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
 export interface LeaderData {
   /** The leader's history. Apache's servers and earlier releases send none. */
   readonly data: HistoryUpTo | undefined;
-  /** True if an operator's restore or repair lets the leader's data replace all local data. */
+  /**
+   * True if an operator's decision lets the leader's data replace all local data: a restore, a repair,
+   * `recover-quorum`, or the promotion of a mirror.
+   */
   readonly replaces: boolean;
 }
 

@@ -16,7 +16,7 @@ import { generateScript } from "./script_text.ts";
  * @param calledAs The link's path, or its name if it was found through `PATH`.
  * @returns The arguments without `--config DIR`.
  */
-export function translateLinkInvocation(calledAs: string, words: readonly string[]): readonly string[] {
+export function replaceProcessWithScript(calledAs: string, words: readonly string[]): readonly string[] {
   const { env } = process, name = basename(calledAs);
   const link = name === calledAs ? Bun.which(name) ?? name : calledAs;
   if (existsSync("/bin/sh")) {

@@ -82,8 +82,12 @@ export const ensembleCommand = defineCommand({
   },
   async run({ operands, flags, json }, shell) {
     const [action, ...ids] = operands.map(({ text }) => text);
-    const { runEnsembleAction: runOrder } = await import("./servers_run.ts");
-    return await runOrder({ action, ids, delayMs: flags.delay, dataDir: flags["data-dir"] }, json, shell);
+    const { runEnsembleAction } = await import("./servers_run.ts");
+    return await runEnsembleAction(
+      { action, ids, delayMs: flags.delay, dataDir: flags["data-dir"] },
+      json,
+      shell,
+    );
   },
 });
 

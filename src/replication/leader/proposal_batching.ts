@@ -29,7 +29,7 @@ const gainMin = 0.15;
 const closedLoopScore = 12;
 const scoreMax = 24;
 const latePoints = 3;
-/** On a fast disk, a session's write counts as a reaction to a commit if it comes within this many ms. */
+/** On a fast disk: the cap, in ms, on the time within which a write counts as a reaction to a commit. */
 const promptMsMax = 2;
 /** A disk counts as fast if its fsyncs take less than this many ms, including the wait for the event loop. */
 const fastDiskMs = 1.9;

@@ -42,7 +42,7 @@ export interface LogFileReaderOptions {
   readonly hadZxid?: Zxid;
   /** If true, entries with a bad checksum are returned too: see {@link LogFileReader.hasBadChecksum}. */
   readonly readsBadChecksums?: boolean;
-  /** Called for each damaged entry, which the reader then skips. If absent, damage is thrown as an error. */
+  /** Called once for each damaged stretch, which the reader then skips. If absent, damage is thrown. */
   onDamage?(damage: CorruptLogError): void;
 }
 

@@ -194,7 +194,7 @@ export function* findReplacedDirectories(dirs: DataDirs): ReadWork<string[]> {
  * @returns Paths of the files.
  * @throws {DiskError} If a directory cannot be listed.
  */
-export function* findExpiredReplacedDirectories(
+export function* findExpiredReplacedFiles(
   dirs: DataDirs,
   nowMs: number,
   sinceMs = Infinity,

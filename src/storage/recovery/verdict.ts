@@ -71,7 +71,7 @@ export interface LogEnd {
   readonly zxid: Zxid;
   /** True if the log has no damage after {@link zxid}. */
   readonly isReadable: boolean;
-  /** The newest zxid in the file name of a log or snapshot. */
+  /** The newest txn that a file name proves: a snapshot's zxid, or a log's zxid minus one. */
   readonly namedZxid: Zxid;
 }
 

@@ -1,7 +1,7 @@
 import type { Zxid } from "../../protocol/zxid.ts";
 import { type DatedFile, listByZxidInSteps } from "../file_names.ts";
 import { findLogAtInSteps } from "../log/log_times.ts";
-import { findExpiredReplacedDirectories, removeOldFile } from "../recovery/moved_files.ts";
+import { findExpiredReplacedFiles, removeOldFile } from "../recovery/moved_files.ts";
 import { listCompleteSnapshotsInSteps } from "./snapshot_reader.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import type { DiskWork, ReadWork } from "../disk_work.ts";
@@ -22,7 +22,7 @@ export interface PurgeRules {
 /**
  * Finds snapshots and logs that can be removed (PurgeTxnLog). The logs from the oldest kept snapshot on stay,
  * including the one in which its zxid lies.
- * Also finds old files that the data of a leader has replaced: see {@link findExpiredReplacedDirectories}.
+ * Also finds old files that the data of a leader has replaced: see {@link findExpiredReplacedFiles}.
  *
  * If there is no complete snapshot, nothing is found. Files with other names belong to the operator. (Apache
  * removes some of them.)
@@ -32,7 +32,7 @@ export interface PurgeRules {
  */
 export function* findPurgeableFiles(dirs: DataDirs, rules: PurgeRules): ReadWork<string[]> {
   const unneeded = yield* findUnneededFiles(dirs, rules);
-  return [...unneeded, ...yield* findExpiredReplacedDirectories(dirs, rules.nowMs, rules.sinceMs)];
+  return [...unneeded, ...yield* findExpiredReplacedFiles(dirs, rules.nowMs, rules.sinceMs)];
 }
 
 function* findUnneededFiles(dirs: DataDirs, { keep, sinceMs }: PurgeRules): ReadWork<string[]> {

@@ -27,10 +27,7 @@ export class SnapshotBytes {
   #isFirst = true;
   #isDone = false;
 
-  /**
-   * @param encodeTrailerParts Called when the tree is written. Returns the parts after it, without their
-   * seals.
-   */
+  /** @param partsAfterTree Called when the tree is written. Returns the parts after it, without seals. */
   constructor(cursor: TreeSnapshotCursor, partsAfterTree: () => readonly Uint8Array[]) {
     this.#cursor = cursor;
     this.#partsAfterTree = partsAfterTree;

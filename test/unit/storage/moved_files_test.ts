@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSyn
 import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import {
-  findExpiredReplacedDirectories,
+  findExpiredReplacedFiles,
   makeOldFilesDirName,
   MovedFiles,
   removeOldFile,
@@ -32,7 +32,7 @@ test.skipIf(statSync(scratch).dev === statSync(elsewhere).dev)(
 
     const old = runNow(
       nodeDisk,
-      findExpiredReplacedDirectories({ snapshots: version2, logs: version2 }, Date.now()),
+      findExpiredReplacedFiles({ snapshots: version2, logs: version2 }, Date.now()),
     );
     for (const path of old) runNow(nodeDisk, removeOldFile(path));
     expect(readdirSync(version2)).toEqual([]);
