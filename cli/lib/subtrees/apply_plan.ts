@@ -34,6 +34,8 @@ export interface ApplyState extends LeftAcls {
   readonly written: readonly Change[];
   /** True if the last multi was sent, and has no reply. */
   readonly isMultiUnanswered: boolean;
+  /** The counters that have not been advanced; none if nothing was written. */
+  readonly lowCounters: readonly Counter[];
 }
 
 /** Thrown if a plan was not applied completely. `explain_apply.ts` builds the message for the user. */
@@ -103,6 +105,7 @@ class Apply {
   /** Committed changes that wait for their final ACL, or for the end of their batch. */
   #unreported: Change[] = [];
   #done = 0;
+  readonly #advanced = new Set<Counter>();
   /** A reply may still arrive after the apply is abandoned, but nothing is reported after the error. */
   #hasStopped = false;
   #step: "interimAcls" | "multi" | "finalAcls" = "interimAcls";
@@ -160,7 +163,11 @@ class Apply {
 
   /** Sets the final counters and ACLs. Ignores the first Ctrl-C, since a move cannot be run again. */
   async #finishPlan(): Promise<void> {
-    const { onLoss, onAdvanced = () => {} } = this.#options;
+    const { onLoss } = this.#options;
+    const onAdvanced = (counter: Counter) => {
+      this.#advanced.add(counter);
+      this.#options.onAdvanced?.(counter);
+    };
     for (const loss of await advanceCounters(this.#client, this.#plan.counters, this.#abandon, onAdvanced)) {
       onLoss?.(loss);
     }
@@ -179,7 +186,9 @@ class Apply {
     this.#hasStopped = true;
     const isMultiUnanswered = this.#step === "multi";
     const left = this.#acls.listLeftoverAcls(isMultiUnanswered ? this.#newParents : []);
-    return { ...left, done: this.#done, written: this.#written, isMultiUnanswered };
+    const counters = this.#done > 0 || isMultiUnanswered ? this.#plan.counters : [];
+    const lowCounters = counters.filter((counter) => !this.#advanced.has(counter));
+    return { ...left, done: this.#done, written: this.#written, isMultiUnanswered, lowCounters };
   }
 
   #report(): void {

@@ -24,17 +24,24 @@ export interface ApplyContext {
   readonly path?: string;
 }
 
+/** After a move, the source is deleted. Only the message has its counters then. */
+const counterRemedy =
+  "If a sequence counter stays too low, create -s reuses names or fails. To raise it, run " +
+  '"export PATH FILE", give the first znode in FILE the field "sequence" with the number above, and run ' +
+  '"import -f --if-different PATH FILE"';
+
 export async function explainApply(
   client: ZooKeeper,
   error: ApplyError,
   context: ApplyContext,
 ): Promise<CliError> {
-  const { refusal, state: { locked, extended, isMultiUnanswered } } = error;
+  const { refusal, state: { locked, extended, lowCounters, isMultiUnanswered } } = error;
   const reason = refusal === null ? error.message : await describeRefusal(client, refusal);
   const lines = [
     reason,
     ...locked.map((path) => `locked  ${showPath(path)}`),
     ...extended.map((path) => `extra ACL entries  ${showPath(path)}`),
+    ...lowCounters.map(({ path, to }) => `counter may be below ${to}  ${showPath(path)}`),
     ...describeLeftoverAcls(error),
     describeState(error, context),
   ];
@@ -70,7 +77,7 @@ function* describeLeftoverAcls({ state: { locked, extended } }: ApplyError): Gen
 }
 
 function describeState(error: ApplyError, context: ApplyContext): string {
-  const { plan, state: { done, written, locked, extended, isMultiUnanswered } } = error;
+  const { plan, state: { done, written, locked, extended, lowCounters, isMultiUnanswered } } = error;
   const writes = [...context.earlier ?? [], ...written.filter(isWrite)];
   const setsAcls = plan.changes.some(({ action }) => action === "setAcl");
   const hasLeftAcls = locked.length + extended.length > 0;
@@ -100,6 +107,7 @@ function describeState(error: ApplyError, context: ApplyContext): string {
       context.aclRemedy ?? `Doing so also repairs these ACLs, provided that the command runs ${who}`,
     );
   }
+  if (lowCounters.length > 0) sentences.push(counterRemedy);
   if (setsAcls) {
     sentences.push("If a new ACL denies access on the next run, add a second --auth that the ACL allows");
   }

@@ -1,7 +1,9 @@
 import { expect, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
 import { nextSequenceNumber } from "../../../../../cli/lib/subtrees/sequence_counters.ts";
 import { readSubtree } from "../../../../../cli/lib/subtrees/subtree_copy.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
+import { makeTempPath } from "../../../../kit/temporary.ts";
 import { ImportServer, inflateWrites, type Znodes } from "./imports.ts";
 
 const source: Znodes = { "/app": [""], "/app/a": ["1"], "/app/z": ["2"] };
@@ -42,6 +44,34 @@ test("a signal during a move does not cost the sequence counter, which only the 
     expect.stringContaining("counter advanced  /new\n"),
   ]);
   expect(nextSequenceNumber((await shell.client.exists("/new"))!)).toBe(2);
+});
+
+test.each(
+  [
+    [1, "lose reply"],
+    [2, "lose request"],
+  ] as const,
+)("if multi %d of a move has no reply, each counter is named, with a remedy that works", async (at, loss) => {
+  const server = await new ImportServer().plant({ "/queue": ["x"], "/queue/in": [""] });
+  await server.run("create -s /queue/in/n-\ncreate -s /queue/in/n-\ndelete /queue/in/n-0000000000");
+  await server.run("create /queue/old\ndelete /queue/old");
+  let multis = 0;
+  const { code, err } = await server.run("mv /queue /moved", {
+    onRequest: (op) => op === OpCode.multi && ++multis >= at ? loss : "pass",
+  });
+  expect([code, err.match(/^counter.*/gm)]).toEqual([3, [
+    "counter may be below 2  /moved",
+    "counter may be below 2  /moved/in",
+  ]]);
+  expect(err).toContain('"export PATH FILE", give the first znode in FILE the field "sequence"');
+  expect((await server.run("create -s /moved/in/n-")).code).toBe(1);
+
+  const file = makeTempPath("in.json");
+  await server.run(`export /moved/in '${file}'`);
+  const json = JSON.parse(readFileSync(file, "utf8"));
+  writeFileSync(file, JSON.stringify({ ...json, znode: { ...json.znode, sequence: 2 } }));
+  await server.run(`import -f --if-different /moved/in '${file}'`);
+  expect((await server.run("create -s /moved/in/n-")).out).toContain("/moved/in/n-0000000002");
 });
 
 test("a counter that cannot be advanced is named", async () => {
