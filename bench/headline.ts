@@ -17,6 +17,7 @@ const headlines = [
   ["writes a second, pipelined", "set, 48 clients, pipelined", 1, ""],
   ["writes a second, not pipelined", "set, 48 clients", 1, ""],
   ["the same on a slow disk", "set, 48 clients", 4, ""],
+  ["writes a second of one client", "set, 1 client", 1, ""],
   ["memory for a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, " MB"],
   ["start of three servers", "three servers: start to ready, ms", 1, " ms"],
   ["failover after `kill -9`", "leader killed to the next acknowledged write, median, ms", 1, " ms"],
