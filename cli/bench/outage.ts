@@ -3,10 +3,13 @@
  *
  * The bench sees a stop only while a write waits. So the true time is at least as long as writes have waited
  * without a success, and at most as long as the time between two successes. With rare writes the two differ.
+ *
+ * A rare write may also wait for one frozen server, while the others would have served. So with several
+ * servers, the wait counts in full only if a write waited for a second server during half of it.
  */
 import type { RoundFigures } from "./figures.ts";
 import { causesFsyncs } from "./load/operations.ts";
-import { findLongestSilence } from "./load/silences.ts";
+import { findLongestSilence, findSharedPeriods } from "./load/silences.ts";
 import type { Outcome } from "./outcome.ts";
 import { sumOf } from "./statistics.ts";
 import { roundUpAxisMax } from "../lib/kit/text/chart_lines.ts";
@@ -30,11 +33,19 @@ export type OutageFigures = RoundFigures & { readonly stoppedMaxMs?: number };
 
 /** @param fromMs The start of the fault on the machine's clock. @param toMs That of the next fault. */
 export function measureOutage(outcome: Outcome, fromMs: number, toMs: number): Outage {
+  const silenceMs = outcome.measureLongestSilence(fromMs, toMs).ms;
   const writeSilence = outcome.measureLongestWriteSilence(fromMs, toMs);
+  const waitedMs = writeSilence?.ms ?? silenceMs;
   const silences = outcome.ends.map(({ silences, writeSilences }) => writeSilences ?? silences);
+  const servers = outcome.ends[0]?.waitsByServer ?? [];
+  const byServer = servers.map((_, at) => outcome.ends.map(({ waitsByServer }) => waitsByServer?.[at] ?? []));
+  const sharedMs = servers.length < 2
+    ? waitedMs
+    : findLongestSilence(silences, findSharedPeriods(byServer), fromMs, toMs).ms;
+  const stoppedMs = Math.round(2 * sharedMs >= waitedMs ? waitedMs : sharedMs);
   return {
-    silenceMs: Math.round(outcome.measureLongestSilence(fromMs, toMs).ms),
-    writeSilenceMs: writeSilence && Math.round(writeSilence.ms),
+    silenceMs: writeSilence === null ? stoppedMs : Math.round(silenceMs),
+    writeSilenceMs: writeSilence && stoppedMs,
     stoppedMaxMs: Math.round(findLongestSilence(silences, [[fromMs, Infinity]], fromMs, toMs).ms),
   };
 }

@@ -16,7 +16,14 @@ export const outages: readonly Mutation[] = [
     file: "cli/bench/outage.ts",
     from: "writeSilences ?? silences",
     to: "silences",
-    noticedBy: [`${outageTest}#an outage of`],
+    noticedBy: [`${outageTest}#reads that go on`],
+  },
+  {
+    bug: "a wait for one frozen server counts as a stop of all",
+    file: "cli/bench/outage.ts",
+    from: "2 * sharedMs >= waitedMs ? waitedMs : sharedMs",
+    to: "waitedMs",
+    noticedBy: [`${outageTest}#these servers hang`],
   },
   {
     bug: "a comparison trusts a pause that rare writes may have missed",

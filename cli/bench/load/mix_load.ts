@@ -8,10 +8,11 @@ import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
 import { Ledger } from "./ledger.ts";
 import { Load, overdueMs } from "./load.ts";
-import { tagOf } from "./operations.ts";
+import { isWrite, isWriteTag, tagOf } from "./operations.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import { auxiliary, RequestMix } from "./request_mix.ts";
 import { Schedule } from "./schedule.ts";
+import { Silences } from "./silences.ts";
 import type { WorkerEnd } from "./tick.ts";
 
 /** Unsent requests are counted in about this many batches, as there may be billions. */
@@ -47,6 +48,9 @@ export class MixLoad extends Load implements ConnectionHost {
   readonly #clients: readonly Client[];
   /** Null in a closed loop. */
   readonly #schedule: Schedule | null;
+  /** See {@link WorkerEnd.waitsByServer}. */
+  readonly #waitsByServer: readonly Silences[] | undefined;
+  readonly #hasWrites = this.plan.mix.some(({ operation }) => isWrite(operation));
   #timer: ReturnType<typeof setInterval> | undefined;
   /** True if `#followSchedule` is queued for the next event-loop turn. */
   #goesOn = false;
@@ -60,6 +64,9 @@ export class MixLoad extends Load implements ConnectionHost {
     const fresh = { inFlight: 0, waitsSinceMs: Infinity, doneMs: 0, silenceMs: 0 };
     this.#clients = connections.map((connection, index) => ({ connection, index, ...fresh }));
     this.#schedule = share.rate === null ? null : new Schedule(share.rate, this.#clients.length);
+    if (plan.keepsLedger && share.rate !== null) {
+      this.#waitsByServer = plan.servers.slice(0, plan.connections).map(() => new Silences());
+    }
   }
 
   onReopen(connection: BenchConnection): void {
@@ -74,6 +81,7 @@ export class MixLoad extends Load implements ConnectionHost {
     if (tag === auxiliary) return;
     this.inFlight--;
     this.#getClient(connection).inFlight--;
+    this.#findWaits(connection, tag)?.[code === ErrorCode.ok ? "addSuccess" : "addFailure"](sentMs, nowMs);
     if (code !== ErrorCode.ok) this.recordFailure(tag, errorName(code), sentMs);
     else if (this.recordSuccess(tag, sentMs, nowMs)) this.served[connection.serverIndex]++;
   }
@@ -94,7 +102,9 @@ export class MixLoad extends Load implements ConnectionHost {
     this.#mix.forgetOwnZnodes(connection, "c");
     this.#ledger?.onLost(connection);
     connection.forEachInFlight((tag, sentMs) => {
-      if (tag !== auxiliary) this.recordFailure(tag, "CONNECTIONLOSS", sentMs, nowMs);
+      if (tag === auxiliary) return;
+      this.recordFailure(tag, "CONNECTIONLOSS", sentMs, nowMs);
+      this.#findWaits(connection, tag)?.addFailure(sentMs, nowMs);
     });
     const client = this.#getClient(connection);
     this.inFlight -= client.inFlight;
@@ -148,7 +158,9 @@ export class MixLoad extends Load implements ConnectionHost {
     for (const { connection } of this.#clients) {
       this.#ledger?.onLost(connection);
       connection.forEachInFlight((tag, sentMs) => {
-        if (tag !== auxiliary) this.recordUnanswered(tag, sentMs, nowMs);
+        if (tag === auxiliary) return;
+        this.recordUnanswered(tag, sentMs, nowMs);
+        this.#findWaits(connection, tag)?.addFailure(sentMs, nowMs);
       });
     }
     if (!this.isCounting) return { ledger: this.#ledger?.serialize() ?? null };
@@ -157,6 +169,7 @@ export class MixLoad extends Load implements ConnectionHost {
     if (this.left > 0) { for (const client of this.#clients) this.#countUnsent(client, dueBeforeMs, nowMs); }
     return {
       silencesMs: this.#clients.map(({ silenceMs, doneMs }) => Math.max(silenceMs, endMs - doneMs)),
+      waitsByServer: this.#waitsByServer?.map(({ waitTimes }) => waitTimes),
       nextNumber: this.#mix.nextNumber,
       ledger: this.#ledger?.serialize() ?? null,
     };
@@ -165,6 +178,11 @@ export class MixLoad extends Load implements ConnectionHost {
   /** Connections are assigned to workers round-robin. */
   #getClient({ number }: BenchConnection): Client {
     return this.#clients[Math.floor(number / this.plan.workers)];
+  }
+
+  #findWaits({ number }: BenchConnection, tag: number): Silences | undefined {
+    const all = this.#waitsByServer;
+    return all === undefined || isWriteTag(tag) !== this.#hasWrites ? undefined : all[number % all.length];
   }
 
   /** Open loop: sends the requests that have become due. */
@@ -220,9 +238,12 @@ export class MixLoad extends Load implements ConnectionHost {
   }
 
   /** Records the requests that a connection could not send, with the time they have waited. */
-  #countUnsent({ index, waitsSinceMs }: Client, dueBeforeMs: number, nowMs: number): void {
-    const count = (dueMs: number, times: number) =>
-      this.recordUnsent(this.#mix.choose(), dueMs, nowMs, times);
+  #countUnsent({ connection, index, waitsSinceMs }: Client, dueBeforeMs: number, nowMs: number): void {
+    const count = (dueMs: number, times: number) => {
+      const tag = this.#mix.choose();
+      this.recordUnsent(tag, dueMs, nowMs, times);
+      this.#findWaits(connection, tag)?.addFailure(dueMs, nowMs);
+    };
     const schedule = this.#schedule;
     if (schedule === null) return waitsSinceMs < dueBeforeMs ? count(waitsSinceMs, 1) : undefined;
     const [lane, lanes] = [schedule.lanes[index], schedule.lanes.length];

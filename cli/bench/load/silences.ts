@@ -139,6 +139,12 @@ export function findLongestSilence(
   return longest;
 }
 
+/** @param groups The periods of each group, in several lists. @returns The times that two groups share. */
+export function findSharedPeriods(groups: readonly (readonly PeriodTimes[])[]): PeriodTimes[] {
+  const merged = groups.map(mergePeriods);
+  return merged.flatMap((one, at) => merged.slice(at + 1).map((other) => intersect(one, other)));
+}
+
 function mergePeriods(all: readonly PeriodTimes[]): PeriodTimes {
   const periods = all.flatMap((times) =>
     times.flatMap((ms, at) => at % 2 === 0 ? [[ms, times[at + 1]]] : [])

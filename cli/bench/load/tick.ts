@@ -32,6 +32,11 @@ export interface WorkerEnd {
   /** Periods in which any request of this worker waited. `writeWaits` is the same for writes. */
   readonly waits: PeriodTimes;
   readonly writeWaits: PeriodTimes;
+  /**
+   * With faults in an open loop: `writeWaits`, or `waits` for a load without writes, by the index of the
+   * server that each connection began with.
+   */
+  readonly waitsByServer?: readonly PeriodTimes[];
   /** Time from the last success to the end of the measurement. */
   readonly lastSilenceMs: number;
   /** Each connection's longest time without a success. */

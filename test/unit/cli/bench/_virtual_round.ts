@@ -1,7 +1,7 @@
 /** Runs a round of the bench in virtual time, against servers of known speed that exist only as sockets. */
 import { jest, spyOn } from "bun:test";
 import { parseMix } from "../../../../cli/bench/load/operations.ts";
-import type { LoadPlan } from "../../../../cli/bench/load/plan.ts";
+import type { BenchPlan, LoadPlan } from "../../../../cli/bench/load/plan.ts";
 import type { Outcome } from "../../../../cli/bench/outcome.ts";
 import { buildResult, type Result } from "../../../../cli/bench/result.ts";
 import { runRound } from "../../../../cli/bench/round.ts";
@@ -64,7 +64,7 @@ export async function runVirtualRound(
 
 export async function measureVirtualRound(
   mix: string,
-  plan: Partial<LoadPlan>,
+  plan: Partial<BenchPlan>,
   servers: readonly VirtualServer[],
 ): Promise<Outcome> {
   const tree = new Tree();
@@ -97,6 +97,7 @@ export async function measureVirtualRound(
     let hasEnded = false;
     const round = runRound({
       ...load,
+      keepsLedger: false,
       warmUpMs: 0,
       connections: 4,
       sessionTimeoutMs: 60_000,
@@ -105,7 +106,6 @@ export async function measureVirtualRound(
       servers: servers.map((_, port) => ({ host: "virtual", port })),
       root: "/bench",
       firstNumber: 0,
-      keepsLedger: false,
     }, {
       signal: new AbortController().signal,
       pids: null,

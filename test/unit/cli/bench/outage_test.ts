@@ -1,4 +1,4 @@
-/** Compares the figure of a fault with the time for which the only server really hung, in virtual time. */
+/** Compares the figure of a fault with the time for which the servers really hung, in virtual time. */
 import { expect, test } from "bun:test";
 import { parseFaultFlag } from "../../../../cli/bench/flags.ts";
 import { adviseOnRareWrites, isLowerBound, measureOutage } from "../../../../cli/bench/outage.ts";
@@ -11,15 +11,19 @@ import { measureVirtualRound } from "./_virtual_round.ts";
 
 /** Virtual time has steps of 1 ms, and a request takes up to two of them. */
 const stepsMs = 2;
+const mixes = ["get=10,set=1", "set", "get"].slice(0, isQuickRun ? 1 : 3);
 
-async function measure(mix: string, rate: number, outageMs: number, seed: number) {
+/** @param hanging For each server, whether it hangs. Writes have stopped only if all do. */
+async function measure(mix: string, rate: number, hangMs: number, seed: number, hanging = [true]) {
   const faultMs = 100 + 37 * seed;
-  const durationMs = faultMs + outageMs + 100 + Math.floor(1000 / rate);
-  const plan = { rate, seed, durationMs, connections: 10, inFlight: 2000 };
-  const outcome = await measureVirtualRound(mix, plan, [{
+  const durationMs = faultMs + hangMs + 100 + Math.floor(1000 / rate);
+  const plan = { rate, seed, durationMs, connections: 10, inFlight: 2000, keepsLedger: true };
+  const servers = hanging.map((hangs) => ({
     serviceMs: 0,
-    hangsMs: [faultMs, faultMs + outageMs],
-  }]);
+    hangsMs: [faultMs, faultMs + (hangs ? hangMs : 0)] as const,
+  }));
+  const outcome = await measureVirtualRound(mix, plan, servers);
+  const outageMs = hanging.includes(false) ? 0 : hangMs;
   const { silenceMs, writeSilenceMs, stoppedMaxMs } = measureOutage(
     outcome,
     outcome.ends[0].beganMs + faultMs,
@@ -38,7 +42,7 @@ const cases = [0, 50, 1000].flatMap((outageMs) => [1, 10, 100, 1000, 10_000].map
 test.each(cases)(
   "an outage of %d ms at a rate of %d is not overstated, and is exact, or exact at the advised rate",
   async (outageMs, rate) => {
-    for (const [seed, mix] of ["get=10,set=1", "set", "get"].slice(0, isQuickRun ? 1 : 3).entries()) {
+    for (const [seed, mix] of mixes.entries()) {
       const advice = await measure(mix, rate, outageMs, seed);
       if (rate === 10_000) expect(advice).toBeUndefined();
       if (rate === 1) expect(advice).toBeDefined();
@@ -48,6 +52,24 @@ test.each(cases)(
     }
   },
 );
+
+test.each([
+  [[true, false, false], 10],
+  [[true, false, false], 100],
+  [[true, true, true], 100],
+])("the same holds if these servers hang: %j, at a rate of %d", async (hanging, rate) => {
+  for (const [seed, mix] of mixes.entries()) await measure(mix, rate, 1000, seed, hanging);
+});
+
+test("a stop of three servers is measured at the rate that is advised for one", async () => {
+  expect(await measure("get=10,set=1", 10_000, 50, 1, [true, true, true])).toBeUndefined();
+});
+
+test("reads that go on do not show that writes would have", () => {
+  const ends = [{ silences: [1500, 1510], writeSilences: [1100, 1900], writeWaits: [1700, 1900] }];
+  const outcome = outcomeOf({ gets: 10, sets: 1 }, { plan: { rate: 10 }, ends });
+  expect(measureOutage(outcome, 1200, Infinity)).toMatchObject({ writeSilenceMs: 200, stoppedMaxMs: 700 });
+});
 
 const fault = parseFaultFlag("pause:1@1s+1s");
 const pausing = (pauseMs: number, writesStoppedMs: number, stoppedMaxMs: number) =>
