@@ -9,6 +9,7 @@ const errnoFunction = process.platform === "darwin" ? "__error" : "__errno_locat
 const argumentsOf = {
   flock: ["i32", "i32"],
   fcntl: ["i32", "i32"],
+  ioctl: ["i32", "u64", "ptr"],
   sem_init: ["ptr", "i32", "i32"],
   sem_post: ["ptr"],
   sem_wait: ["ptr"],

@@ -4,7 +4,7 @@ import type { SharedBytes } from "../../base/shared_bytes.ts";
 import { countTraffic } from "../process/garbage.ts";
 import { normalizeAddress } from "./address.ts";
 import { SendQueue } from "./send_queue.ts";
-import { setTcpOption } from "./tcp_options.ts";
+import { isAllAcknowledged, setTcpOption } from "./tcp_options.ts";
 
 /** Receives the events of one of Bun's sockets. */
 export interface RawEvents {
@@ -65,6 +65,8 @@ export class BunSocket implements Socket, RawEvents {
   #paused = false;
   /** {@link end} was called: input is discarded. */
   #ending = false;
+  /** The peer had all data when the FIN was sent. Only the FIN and TLS's close_notify can be undelivered. */
+  #wasDeliveredAtFin = false;
   #peerEnded = false;
   #destroying = false;
   #closed = false;
@@ -161,11 +163,17 @@ export class BunSocket implements Socket, RawEvents {
     if (this.#waiting === null) this.#sendFin();
   }
 
+  /**
+   * Only a reset discards the bytes in the kernel. But a peer's first write after a reset raises SIGPIPE,
+   * which kills Apache's C client if it uses TLS. So a connection without undelivered bytes is only closed.
+   */
   destroy(): void {
     if (this.#destroying || this.#closed) return;
     this.#ending = true;
     this.#destroying = true;
-    this.#raw.terminate();
+    if (this.#wasDeliveredAtFin || (this.#waiting === null && isAllAcknowledged(this.#raw))) {
+      this.#raw.close();
+    } else this.#raw.terminate();
   }
 
   pause(): void {
@@ -237,6 +245,7 @@ export class BunSocket implements Socket, RawEvents {
       this.#raw.end();
       return;
     }
+    this.#wasDeliveredAtFin = isAllAcknowledged(this.#raw);
     this.#raw.shutdown();
     // A paused socket would not see the peer's FIN.
     this.resume();

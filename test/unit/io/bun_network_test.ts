@@ -111,6 +111,22 @@ describe("BunNetwork with a peer of another make", () => {
     listener.close();
   });
 
+  test.skipIf(process.platform !== "linux").each([[0, "FIN"], [500_000, "ECONNRESET"]])(
+    "destroy() with %d bytes in the kernel ends with %s",
+    async (bytes, end) => {
+      const { listener, accepted } = await serve(network);
+      const client = await nodeClient(listener.port);
+      const side = await accepted();
+      // The client cannot read before this turn ends, and its kernel takes less than that.
+      side.socket.write(patterned(bytes));
+      side.socket.destroy();
+      expect(await client.ended).toBe(end);
+      await side.closed();
+      client.socket.destroy();
+      listener.close();
+    },
+  );
+
   test("a reset by the peer is told with its reason", async () => {
     const { listener, accepted } = await serve(network);
     const client = await nodeClient(listener.port);

@@ -33,6 +33,8 @@ class Connection implements SocketEvents {
       this.#calls.push("terminate");
       this.socket.onRawClose(undefined);
     },
+    close: () => this.#calls.push("close"),
+    fd: -1,
     setNoDelay: () => this.#calls.push("setNoDelay"),
     shutdown: () => this.#calls.push("shutdown"),
     end: () => this.#calls.push("end"),
@@ -192,6 +194,29 @@ test("destroy() tells the owner after it has returned", async () => {
   await Promise.resolve();
   expect(connection.takeCalls()).toEqual(["onClose null"]);
 });
+
+test.each<[string, number, boolean | undefined, boolean, string]>([
+  ["all is acknowledged", 0, undefined, true, "close"],
+  ["the kernel has bytes", 0, undefined, false, "terminate"],
+  ["bytes wait for the kernel", 3, undefined, true, "terminate"],
+  ["only the FIN is not acknowledged", 0, true, false, "close"],
+  ["the FIN waits behind bytes", 0, false, false, "terminate"],
+  ["the FIN has waited behind bytes, and has arrived", 0, false, true, "close"],
+])(
+  "destroy() resets only if bytes are undelivered: %s",
+  (_, unsent, isAcknowledgedAtEnd, isAcknowledged, call) => {
+    using ask = spyOn(tcpOptions, "isAllAcknowledged");
+    const connection = openWithUnsent(unsent);
+    if (isAcknowledgedAtEnd !== undefined) {
+      ask.mockReturnValue(isAcknowledgedAtEnd);
+      connection.socket.end();
+      connection.takeCalls();
+    }
+    ask.mockReturnValue(isAcknowledged);
+    connection.socket.destroy();
+    expect(connection.takeCalls()).toEqual([call]);
+  },
+);
 
 test.each<[string, (socket: Socket) => void]>([
   ["end()", (socket) => socket.end()],
