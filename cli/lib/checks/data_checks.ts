@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { computeMemoryShares } from "../../../src/base/memory_budget.ts";
-import { DiskError } from "../../../src/base/disk.ts";
+import { type AsyncDisk, DiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
@@ -12,6 +12,7 @@ import { type Subtree, SubtreeSearch } from "../../../src/tree/subtree_search.ts
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import { dataDirsOf, loadData } from "../kit/files/load_data.ts";
 import { formatBytes } from "../kit/text/quantities.ts";
+import { readDisk } from "../kit/text/reading_progress.ts";
 import { adviseOnDamage } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { collectLimitFindings } from "../servers/limit_findings.ts";
@@ -46,9 +47,11 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
     add("error", misplaced, "run that command; the server will not start until then", dataDir);
     return undefined;
   }
-  if (!nodeDisk.exists(dirs.snapshots) || !nodeDisk.exists(dirs.logs)) return undefined;
+  if (!nodeDisk.exists(dirs.snapshots)) return undefined;
   checkOwners(dataDir, dirs.snapshots, add);
-  if (dataLogDir !== dataDir) checkOwners(dataLogDir, dirs.logs, add);
+  if (dataLogDir !== dataDir && nodeDisk.exists(dirs.logs)) checkOwners(dataLogDir, dirs.logs, add);
+  // A server creates the directory of its logs, so a missing one counts as empty.
+  const disk: AsyncDisk = { ...readDisk, list: (path) => nodeDisk.exists(path) ? readDisk.list(path) : [] };
   const tree = loadData(config, dirs, ({ isAcceptedKnown, epochsText, problems }, history) => {
     if (history.isLost && config.ensemble !== undefined) {
       add(
@@ -65,7 +68,7 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
       "start it together with the other members: it writes the file again",
       dataDir,
     );
-  });
+  }, disk);
   if ("problem" in tree) {
     const seen = config.ensemble === undefined
       ? "the data cannot be loaded, so the server will not start"

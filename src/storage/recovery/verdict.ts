@@ -230,8 +230,9 @@ function findProblems(findings: Findings, epochProblem: string | null): string[]
       `This server had txns up to 0x${zxidToHex(newest.zxid)}, but the data in ${dirs.logs} ends at 0x${
         zxidToHex(loadedZxid)
       }. ` +
-      `So txn logs are missing, as ${newest.path} shows. If another directory has them, set dataLogDir to it. ` +
-      formatCopyAdvice(findings),
+      `So txn logs are missing, as ${newest.path} shows. ${
+        listMissingLogRemedies(findings, newest.zxid).join(". ")
+      }`,
     ];
   }
   if (epochFiles === null) return [];
@@ -244,15 +245,34 @@ function findProblems(findings: Findings, epochProblem: string | null): string[]
   return epochProblem === null ? [] : [epochProblem];
 }
 
-/** @returns Advice for txn logs that are missing because the files were copied by hand. */
-function formatCopyAdvice({ hasLogs, snapshotEnd, dirs, epochFiles }: Findings): string {
-  if (hasLogs || snapshotEnd === undefined) {
-    return "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last";
+/**
+ * @param had The newest txn that the server is known to have had.
+ * @returns A sentence for each cause of missing txn logs, the likeliest first.
+ */
+function listMissingLogRemedies({ hasLogs, snapshotEnd, dirs, epochFiles }: Findings, had: Zxid): string[] {
+  const remedies = ["If another directory has them, set dataLogDir to it"];
+  if (hasLogs) {
+    return [
+      ...remedies,
+      "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last",
+    ];
   }
-  const needsZooCfg = epochFiles !== null || dirs.logs !== dirs.snapshots;
-  const server = needsZooCfg ? "ZOO.CFG" : quoteForShell(parentOf(dirs.snapshots));
-  return "If you have put the snapshot there to restore it, stop all servers, and run this on each of them: " +
-    `\`zoon backup restore --move-old ${quoteForShell(snapshotEnd.path)} ${server}\``;
+  const hasLogDir = dirs.logs !== dirs.snapshots;
+  if (hasLogDir) {
+    remedies.unshift(
+      "If the disk of dataLogDir is not mounted, mount it",
+      `In a container, ${parentOf(dirs.logs)} needs a volume, too`,
+    );
+  }
+  // A restore of an older snapshot, such as the server's own first one, would give up the txns after it.
+  if (snapshotEnd !== undefined && snapshotEnd.zxid >= had) {
+    const server = epochFiles !== null || hasLogDir ? "ZOO.CFG" : quoteForShell(parentOf(dirs.snapshots));
+    remedies.push(
+      "If you have put the snapshot there to restore it, stop all servers, and run this on each of them: " +
+        `\`zoon backup restore --move-old ${quoteForShell(snapshotEnd.path)} ${server}\``,
+    );
+  }
+  return remedies;
 }
 
 function isMissing(file: EpochFile | undefined): boolean {

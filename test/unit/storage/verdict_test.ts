@@ -98,3 +98,25 @@ test("each problem names its file", () => {
     "/data/currentEpoch is damaged, acceptedEpoch is missing",
   );
 });
+
+test("without txn logs, their disk is named first, and only a snapshot with all txns is to be restored", () => {
+  const remediesOf = (snapshotEnd: string, logs: string) =>
+    reachVerdict({
+      ...findingsOf("loaded=0 end=0 evidence=4.5"),
+      dirs: { snapshots: "/data/version-2", logs: `${logs}/version-2` },
+      hasLogs: false,
+      snapshotEnd: { path: "/data/version-2/snapshot.0", zxid: zxidOf(snapshotEnd) },
+    }).problems[0].split(". ").slice(2);
+  const mount = [
+    "If the disk of dataLogDir is not mounted, mount it",
+    "In a container, /datalog needs a volume, too",
+  ];
+  const elsewhere = "If another directory has them, set dataLogDir to it";
+  const restore = expect.stringContaining(
+    "zoon backup restore --move-old /data/version-2/snapshot.0 ZOO.CFG",
+  );
+  expect(remediesOf("0", "/datalog")).toEqual([...mount, elsewhere]);
+  expect(remediesOf("4.4", "/datalog")).toEqual([...mount, elsewhere]);
+  expect(remediesOf("4.5", "/datalog")).toEqual([...mount, elsewhere, restore]);
+  expect(remediesOf("4.4", "/data")).toEqual([elsewhere]);
+});

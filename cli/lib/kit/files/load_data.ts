@@ -1,4 +1,4 @@
-import { DiskError } from "../../../../src/base/disk.ts";
+import { type AsyncDisk, DiskError } from "../../../../src/base/disk.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { ServerConfig } from "../../../../src/config/server_config.ts";
 import type { DataDirs } from "../../../../src/storage/data_dirs.ts";
@@ -26,12 +26,13 @@ export function loadData(
   config: ServerConfig,
   dirs = dataDirsOf(config),
   onVerdict?: (verdict: DataVerdict, history: HistoryVerdict) => void,
+  disk: AsyncDisk = readDisk,
 ): DataTree | { readonly problem: string } {
   for (let tries = 1;; tries++) {
     const tree = newTree();
     try {
       const { verdict, history } = inspect({
-        disk: readDisk,
+        disk,
         dirs,
         tree,
         logger: silentLogger,
