@@ -75,7 +75,7 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Members": [
     ["quorum_size", "all voters, not the number that a quorum needs"],
-    ["looking_count", "elections that this server took part in"],
+    ["looking_count", "elections that this server took part in, and its attempts to rejoin a leader"],
     ["election_time", "duration of an election"],
     ["unavailable_time leader_unavailable_time", "time between two roles, and the same before it led"],
     ["follower_sync_time observer_sync_time", "time to synchronize with a leader"],

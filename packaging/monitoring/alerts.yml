@@ -142,11 +142,9 @@ groups:
           summary: "{{ $labels.path }} has {{ $value | humanize }} sequence numbers left; once they run out, sequential creates below it will fail"
           description: "Delete the znode while it has no children and create it again, or let its clients use another path."
 
-      # A hand-over needs no election, so only unavailable_time counts it.
+      # looking_count would miss a hand-over, and would count each failed attempt to rejoin a leader.
       - alert: ZooKeeperManyElections
-        expr: >-
-          increase(looking_count[1h]) > 5 or increase(looking_count_total[1h]) > 5
-          or increase(unavailable_time_count[1h]) > 5
+        expr: increase(unavailable_time_count[1h]) > 5
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has lost its leader {{ printf \"%.0f\" $value }} times in an hour"

@@ -176,11 +176,14 @@ export class ServerMetrics {
   readonly traffic: TreeTraffic = new TreeTraffic();
 
   /**
-   * Elections in the last five minutes. A hand-over counts, too: it needs no vote, but interrupts the
-   * service.
+   * One value for each election. A hand-over counts, too: it needs no vote, but interrupts the service. A
+   * return to the same leader does not count, as it does in `looking_count` and `election_time`.
    */
+  readonly elections: Histogram = new Histogram();
+
+  /** {@link elections} in the last five minutes. */
   get recentElections(): number {
-    return Math.max(this.electionTime.recentCount, this.unavailableTime.recentCount);
+    return this.elections.recentCount;
   }
 
   /** @returns The metrics of a worker process, to be added to those of its server. */
@@ -218,7 +221,8 @@ export class ServerMetrics {
   get #statistics(): Metric[] {
     const { packetsReceived, packetsSent, requestLatency, clientResponseSize, proposalSize } = this;
     const named = [...this.counters, ...this.summaries, ...this.histograms].map(([, metric]) => metric);
-    return [packetsReceived, packetsSent, requestLatency, clientResponseSize, proposalSize, ...named];
+    const others = [packetsReceived, packetsSent, requestLatency, clientResponseSize, proposalSize];
+    return [...others, this.elections, ...named];
   }
 
   #counter(name: string): Counter {

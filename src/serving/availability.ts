@@ -1,4 +1,8 @@
+import type { Vote } from "../consensus/vote.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
+
+/** The winner of an election, and its round. */
+type Elected = Pick<Vote, "leader" | "electionEpoch">;
 
 /**
  * Measures how long elections take and how long the server serves no clients (QuorumPeer.setZabState,
@@ -8,6 +12,7 @@ export class Availability {
   readonly #metrics: ServerMetrics;
   #lookingSinceMs: number | null = null;
   #unavailableSinceMs: number | null;
+  #lastElected: Elected | null = null;
 
   constructor(metrics: ServerMetrics, nowMs: number) {
     this.#metrics = metrics;
@@ -20,7 +25,12 @@ export class Availability {
   }
 
   /** Records the election time once a leader is elected, or designated by a reconfiguration. */
-  onElected(nowMs: number): void {
+  onElected(elected: Elected, nowMs: number): void {
+    // A server that has only lost its connection finds the result of the same election again.
+    const isRejoining = this.#lookingSinceMs !== null && elected.leader === this.#lastElected?.leader &&
+      elected.electionEpoch === this.#lastElected.electionEpoch;
+    if (!isRejoining) this.#metrics.elections.record(1);
+    this.#lastElected = elected;
     if (this.#lookingSinceMs !== null) this.#metrics.electionTime.record(nowMs - this.#lookingSinceMs);
     this.#lookingSinceMs = null;
   }

@@ -84,19 +84,18 @@ const cases: Readonly<Record<string, Case>> = {
       a: [{
         ...leader,
         digest_mismatches_count: "0+1x15",
-        looking_count: "0+1x15",
+        unavailable_time_count: "0+1x15",
         connection_rejected: "0+1x15",
       }],
     },
     ["DataDiffers a", "ManyElections a", "ConnectionsRefused a"],
   ],
-  "counters of Apache 3.10 grow, also after an upgrade has changed their names": [
+  "counters of Apache 3.10 grow": [
     {
       a: [{
         ...apacheLeader,
         digest_mismatches_count_total: "0+1x15",
-        looking_count: "1 1 stale",
-        looking_count_total: "_ _ 0+1x13",
+        unavailable_time_count: "0+1x15",
         connection_rejected_total: "0+1x15",
       }],
     },
@@ -111,6 +110,10 @@ const cases: Readonly<Record<string, Case>> = {
       b: [{ ...leader, looking_count: 1, unavailable_time_count: "1x5 2 3 1 2x6" }],
     },
     ["ManyElections a"],
+  ],
+  "a follower fails again and again to rejoin its leader": [
+    { a: [leader, { ...follower, looking_count: "1+1x15", unavailable_time_count: "1x14 2" }] },
+    [],
   ],
   "the tree is nearly full, is full, or has no limit": [
     {

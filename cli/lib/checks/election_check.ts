@@ -11,11 +11,13 @@ const countedElectionsMin = 10;
 
 /** Finds an ensemble that elects a leader again and again. */
 export function checkElections(servers: readonly ServerEvidence[]): Finding[] {
-  // Apache's `uptime` restarts at each election, and `leader_uptime` restarts with each leader.
-  const times = servers.flatMap(({ figures }) =>
-    figures?.get("leader_uptime") ?? figures?.get("uptime") ?? []
-  );
-  const quietMs = Math.min(...times.map(Number));
+  const readTimes = (name: string) => servers.flatMap(({ figures }) => figures?.get(name) ?? []).map(Number);
+  // Apache and earlier releases also count a follower's attempts to rejoin a leader that has stayed.
+  const leaderTimes = readTimes("leader_uptime");
+  if (leaderTimes.length > 0 && Math.min(...leaderTimes) > recentMs) return [];
+  // Apache's `uptime` restarts at each election.
+  const times = leaderTimes.length > 0 ? leaderTimes : readTimes("uptime");
+  const quietMs = Math.min(...times);
   const troubled = servers.flatMap(({ server, figures }) => {
     const recent = figures?.get("recent_elections");
     if (recent !== undefined) {

@@ -312,7 +312,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.readOnly.end();
     trace?.({ kind: "state", state, leader: vote.leader });
     this.#logStep("Leader elected", { leader: vote.leader, state, round: vote.electionEpoch });
-    this.#availability.onElected(clock.monotonicMs());
+    this.#availability.onElected(vote, clock.monotonicMs());
     const peer = state === "LEADING" ? this.#makeLeader() : this.#makeFollower(vote.leader, state, runsZoon);
     this.reconfiguration.onElected();
     this.#waiting.onElected(vote.leader);

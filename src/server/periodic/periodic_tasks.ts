@@ -15,8 +15,8 @@ export interface PeriodicTask {
 /**
  * @returns The task that makes quantiles cover the last four to five minutes, so that they show the present.
  */
-export function makeMetricsAgingTask({ summaries, histograms }: ServerMetrics): PeriodicTask {
-  const all = [...summaries, ...histograms].map(([, histogram]) => histogram);
+export function makeMetricsAgingTask({ summaries, histograms, elections }: ServerMetrics): PeriodicTask {
+  const all = [...summaries, ...histograms].map(([, histogram]) => histogram).concat(elections);
   return { everyMs: 60_000, run: () => all.forEach((histogram) => histogram.beginPeriod(4)) };
 }
 

@@ -58,6 +58,14 @@ test("frequent elections are found by their recent number, or else by the counte
   expect(found({ looking_count: 4, uptime: 1_000 })).toEqual([]);
 });
 
+test.each(["looking_count", "recent_elections"])(
+  "a follower's %s is no election if its leader has stayed",
+  (name) => {
+    const leader = well(1, { figures: new Map([["leader_uptime", "400000"]]) });
+    expect(seen(leader, well(2, { figures: new Map([[name, "14"], ["uptime", "1000"]]) }))).toEqual([]);
+  },
+);
+
 test("clients that sit on some servers only are noted, with the command that spreads them", () => {
   const check = (...counts: number[]) =>
     checkServers(
