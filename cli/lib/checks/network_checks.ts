@@ -15,6 +15,7 @@ import { explainTimeout } from "../kit/text/timeouts.ts";
  *
  * @param resolve Finds the addresses of a name.
  * @param isOwn True for an address of this machine.
+ * @returns Whether `myid` names a member on another machine.
  */
 export async function checkNetwork(
   config: ServerConfig,
@@ -22,9 +23,11 @@ export async function checkNetwork(
   add: AddFinding,
   resolve: (host: string) => Promise<readonly string[]> = nodeDialer.resolve,
   isOwn: (address: string) => boolean = isOwnAddress,
-): Promise<void> {
+): Promise<{ readonly hasWrongId: boolean }> {
   const voters = new Map<string, string[]>();
   const here: number[] = [];
+  const ownNames: { readonly name: string; readonly host: string; readonly address: string }[] = [];
+  let hasRemoteMember = false;
   const { servers } = config.ensemble!.membership;
   const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host));
   const lookups = new Map(
@@ -49,14 +52,19 @@ export async function checkNetwork(
         continue;
       }
       if (addresses.some(isOwn)) here.push(server.id);
+      else hasRemoteMember = true;
       const used = chooseListenAddress(addresses, isOwn);
       if (!server.observer && isIP(host) === 0) voters.set(used, [...voters.get(used) ?? [], host]);
       if (server.id !== config.serverId) {
         await checkMemberPorts(server, { ...address, host: used }, timeoutMs, add);
-      } else if (!config.ensemble!.listenOnAllAddresses) checkOwnName(name, host, used, add);
+      } else if (!config.ensemble!.listenOnAllAddresses) ownNames.push({ name, host, address: used });
     }
   }
-  checkOwnId(config, here, add);
+  const hasWrongId = checkOwnId(config, here, add);
+  // Members on this machine can connect to a loopback address.
+  for (const { name, host, address } of hasRemoteMember ? ownNames : []) {
+    checkOwnName(name, host, address, add);
+  }
   for (const [address, hosts] of voters) {
     if (new Set(hosts).size < 2) continue;
     add(
@@ -65,20 +73,23 @@ export async function checkNetwork(
       "spread them",
     );
   }
+  return { hasWrongId };
 }
 
 /**
  * Reports a `myid` that came from another machine, with its data or an image.
  * @param here Servers with an address of this machine.
+ * @returns True if the id is wrong.
  */
-function checkOwnId({ serverId, storage }: ServerConfig, here: readonly number[], add: AddFinding): void {
-  if (here.length === 0 || serverId === undefined || here.includes(serverId)) return;
+function checkOwnId({ serverId, storage }: ServerConfig, here: readonly number[], add: AddFinding): boolean {
+  if (here.length === 0 || serverId === undefined || here.includes(serverId)) return false;
   const names = here.map((id) => `server.${id}`).join(" and ");
   add(
     "error",
     `this is server ${serverId}, but this machine has the address of ${names}: two servers may have the same id`,
     `write ${here[0]} into ${storage.dataDir}/myid, unless the data there belongs to server ${serverId}`,
   );
+  return true;
 }
 
 /**

@@ -72,10 +72,13 @@ export async function checkPorts(
       );
     } else if (key.startsWith("server.") ? code === "EADDRNOTAVAIL" : code !== undefined) {
       // A member's host name that does not resolve is left to `checkNetwork` to report.
+      const remedy = `use one of this machine's addresses in ${key}`;
       add(
         severity,
         `the server cannot listen on ${formatHostAndPort(host, port)} (${code})`,
-        `use one of this machine's addresses in ${key}`,
+        key.startsWith("server.")
+          ? `correct ${config.storage.dataDir}/myid if this is not server ${serverId}, or else ${remedy}`
+          : remedy,
       );
     }
   }

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { DiskError } from "../../../src/base/disk.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import { ListenError } from "../../../src/base/network.ts";
@@ -65,6 +66,12 @@ function describePortPurpose({ address }: ListenError, config: ServerConfig): Po
   return { host, port, purpose: "", remedy: "choose another with --client-port" };
 }
 
+/** @returns The hosts in this server's own `server.N` line. */
+function listOwnHosts({ ensemble, serverId }: ServerConfig): string[] {
+  const own = ensemble?.membership.servers.find(({ id }) => id === serverId);
+  return [...own?.addresses ?? [], own?.client, own?.secureClient].flatMap((address) => address?.host ?? []);
+}
+
 /** @param ownerOf Finds the process that uses a port. */
 export function explainListenError(
   error: ListenError,
@@ -85,8 +92,15 @@ export function explainListenError(
     case "EACCES":
       return `${what}: permission denied (ports below 1024 need privileges)`;
     case "EADDRNOTAVAIL":
-    case "ENOTFOUND":
-      return `${what}: ${host} is not an address of this machine`;
+    case "ENOTFOUND": {
+      const seen = `${host} is not an address of this machine`;
+      if (!listOwnHosts(config).includes(host)) return `${what}: ${seen}`;
+      const { serverId, storage } = config;
+      return `${what}: by ${
+        join(storage.dataDir, "myid")
+      } or --id this is server ${serverId}, but ${seen}. ` +
+        `Correct the id, or else the address in the line server.${serverId}`;
+    }
     default:
       return `${what}: ${error.message}`;
   }

@@ -1,11 +1,13 @@
 /** What `zoon doctor zoo.cfg` finds in the file, its directories and the network. */
 import { chownSync, mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { checkData } from "../../../../../cli/lib/checks/data_checks.ts";
-import { checkConfig } from "../../../../../cli/lib/checks/file_checks.ts";
-import { checkNetwork } from "../../../../../cli/lib/checks/network_checks.ts";
+import { checkConfig, checkFiles } from "../../../../../cli/lib/checks/file_checks.ts";
+import * as networkChecks from "../../../../../cli/lib/checks/network_checks.ts";
+import * as portChecks from "../../../../../cli/lib/checks/port_checks.ts";
 import { freePort } from "../../../../../local_ensemble/free_port.ts";
+import { formatEpochFile } from "../../../../../src/storage/recovery/epoch_files.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const scratch = makeTempDir();
@@ -119,20 +121,31 @@ test("the id of another machine is reported", async () => {
   };
   const ensemble = { ...config.ensemble!, membership };
   const look = (own: string) =>
-    checkNetwork(
+    networkChecks.checkNetwork(
       { ...config, ensemble },
       1,
       add,
       (host) => Promise.resolve([host]),
       (address) => address === own,
     );
-  await look("127.0.0.1");
+  expect(await look("127.0.0.1")).toEqual({ hasWrongId: false });
   expect(seen.filter((text) => text.includes("this is server"))).toEqual([]);
-  await look("127.0.0.2");
+  expect(await look("127.0.0.2")).toEqual({ hasWrongId: true });
   expect(seen).toContain(
     "this is server 1, but this machine has the address of server.2: two servers may have the same id",
   );
 });
+
+test.each([true, false])(
+  "the own addresses are tried only with the right myid (wrong: %p)",
+  async (hasWrongId) => {
+    using _network = spyOn(networkChecks, "checkNetwork").mockResolvedValue({ hasWrongId });
+    using checkPorts = spyOn(portChecks, "checkPorts").mockResolvedValue();
+    const { dataDir } = examine(members("a", "b", "c"));
+    await checkFiles(join(dataDir, "zoo.cfg"), 1);
+    expect(checkPorts).toHaveBeenCalledTimes(hasWrongId ? 0 : 1);
+  },
+);
 
 test("too few members and a short initLimit are reported", () => {
   const { seen } = examine(["tickTime=10", ...members("a", "b")], { "snapshot.5": 2_000_000 });
@@ -140,7 +153,7 @@ test("too few members and a short initLimit are reported", () => {
   expect(seen).toContain("a follower has 0.01 s to copy 2.0 MB (initLimit × tickTime) → initLimit=8");
 });
 
-test("names without an address, voters on one machine, and an own name that is loopback are reported", async () => {
+test("names without an address, voters on one machine, and a loopback name that another machine needs are reported", async () => {
   const { config } = examine(members("own", "twin", "sister", "lost"));
   const port = await freePort();
   const servers = config.ensemble!.membership.servers.map((server) => ({
@@ -155,17 +168,22 @@ test("names without an address, voters on one machine, and an own name that is l
     lost: [],
   };
   const seen: string[] = [];
-  await checkNetwork(
-    { ...config, ensemble },
-    1000,
-    (_, text) => void seen.push(text),
-    (host) => Promise.resolve(addresses[host]),
-  );
+  const look = (isOwn: (address: string) => boolean) =>
+    networkChecks.checkNetwork(
+      { ...config, ensemble },
+      1000,
+      (_, text) => void seen.push(text),
+      (host) => Promise.resolve(addresses[host]),
+      isOwn,
+    );
+  await look(() => true);
+  expect(seen.splice(0).join()).not.toContain("others cannot connect");
+  await look((address) => address === "127.0.1.1");
   expect(seen).toEqual([
-    "server.1 is this server, and its name own resolves to 127.0.1.1 here: others cannot connect",
     `server.2 cannot be reached at its election port 127.0.0.1:${port}: nothing listens there`,
     `server.3 cannot be reached at its election port 127.0.0.1:${port}: nothing listens there`,
     "server.4: the name lost has no address",
+    "server.1 is this server, and its name own resolves to 127.0.1.1 here: others cannot connect",
     "twin and sister are the same machine, 127.0.0.1: if it fails, the quorum may be lost",
   ]);
 });
@@ -177,4 +195,15 @@ test.skipIf(process.getuid?.() !== 0)("files that the server's user cannot write
   checkData(config, (_severity, text, advice) => void seen.push(`${text} → ${advice}`));
   expect(seen[0]).toStartWith(`2 files have a different owner than ${dataDir}, such as`);
   expect(seen[0]).toEndWith(`→ chown -R --reference=${dataDir} ${dataDir}/version-2`);
+});
+
+test("a dataLogDir whose disk is not mounted is reported, also before a start has created its version-2", () => {
+  const { config, dataDir } = examine([`dataLogDir=${makeTempDir()}`]);
+  const seen: string[] = [];
+  const check = () => checkData(config, (_severity, text) => void seen.push(text));
+  check();
+  expect(seen).toEqual([]);
+  writeFileSync(join(dataDir, "version-2/currentEpoch"), formatEpochFile(0, 3));
+  check();
+  expect(seen).toEqual([expect.stringContaining("If the disk of dataLogDir is not mounted, mount it")]);
 });

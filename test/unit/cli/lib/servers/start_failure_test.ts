@@ -32,3 +32,22 @@ test("the error for a port that the configuration names twice blames no process"
     "clientPort and the second port of server.1 are the same port",
   );
 });
+
+test("the error for another machine's address names myid first, if the id has chosen that address", () => {
+  const explain = (client: string, port: number) =>
+    explainListenError(
+      new ListenError("EADDRNOTAVAIL", "not here", { host: "10.0.0.2", port }),
+      load({
+        cfg:
+          `dataDir=/data\ninitLimit=5\nsyncLimit=2\nserver.1=zk1:2888:3888\nserver.2=zk2:2888:3888${client}\n`,
+        serverId: 2,
+      }).config,
+    );
+  expect(explain(";2181", 3888)).toBe(
+    "cannot listen on zk2:3888 for elections: by /data/myid or --id this is server 2, but zk2 is not an " +
+      "address of this machine. Correct the id, or else the address in the line server.2",
+  );
+  expect(explain(";public2:2181", 2181)).toContain("/data/myid or --id this is server 2, but public2 is not");
+  expect(explain("\nclientPort=2181\nclientPortAddress=other", 2181))
+    .toBe("cannot listen on other:2181: other is not an address of this machine");
+});
