@@ -98,3 +98,12 @@ test("an unknown key that guards access is an obstacle, and doctor warns of it",
   await doctor.ended;
   expect(doctor.out).toMatch(told);
 });
+
+test("the files of a member do not show that its ensemble has Apache servers", async () => {
+  const conf = makeTempDir();
+  writeFileSync(join(conf, "myid"), "1");
+  const members = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888;2181\n`).join("");
+  writeFileSync(join(conf, "zoo.cfg"), `dataDir=${conf}\ninitLimit=5\nsyncLimit=2\n${members}`);
+  const { out } = await startZoon(["upgrade-check", conf]).ended;
+  expect(out).toMatch(/^If the ensemble still has Apache servers, first restart each /m);
+});

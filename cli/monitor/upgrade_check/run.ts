@@ -111,8 +111,9 @@ function planForFiles(path: string): UpgradePlan {
     } as const;
     return { obstacles: [finding], order: [], changes };
   }
+  // The files do not show what the other members run.
   const first = config.ensemble !== undefined && config.storage.snapshotSizeFactor >= 0 &&
-    { first: snapshotOnlyAdvice };
+    { first: `If the ensemble still has Apache servers, first ${snapshotOnlyAdvice}` };
   if (![dataDir, dataLogDir].some((directory) => existsSync(join(directory, "version-2")))) {
     return { obstacles, ...first, order: [], changes, data: `${dataDir} has no data yet` };
   }
@@ -150,7 +151,7 @@ function isObserverMaster({ settings, ensemble, serverId }: ServerConfig): boole
 function formatUpgradePlan({ obstacles, first, order, changes, data }: UpgradePlan): string {
   const lines: string[] = [];
   if (data !== undefined) lines.push(data);
-  if (first !== undefined) lines.push(`First ${first}.`);
+  if (first !== undefined) lines.push(data === undefined ? `First ${first}.` : `${first}.`);
   if (obstacles.length > 0) {
     lines.push(
       "Not now:",
