@@ -79,8 +79,9 @@ function install() {
   const words = manager === "npm" ? ["ci", "--no-audit", "--no-fund"] : ["install"];
   const options = { cwd: root, stdio: ["ignore", 2, 2] };
   // npm names itself to the scripts it runs; on Windows a bare "npm" could not be spawned without a shell.
+  // Yarn sets the same variable to its own file.
   const npm = process.env.npm_execpath;
-  const done = manager === "npm" && npm?.endsWith(".js")
+  const done = manager === "npm" && npm?.endsWith("npm-cli.js")
     ? spawnSync(process.execPath, [npm, ...words], options)
     : spawnSync(manager, words, { ...options, shell: process.platform === "win32" });
   if (done.status !== 0) {

@@ -96,6 +96,16 @@ test.each(["node", "bun", "deno run -A"])("the client runs on %s", (line) => {
   expect(run(runtime, ...flags, name)).toBe("true\nhello true\n");
 });
 
+test("the client runs without process.getBuiltinModule, as on Node 21 and 22.0 to 22.2", () => {
+  writeFileSync(join(project, "older.cjs"), "delete process.getBuiltinModule;");
+  writeFileSync(join(project, "older.mjs"), program(`/older-${process.pid}`, server.address));
+  expect(run("node", "--require", "./older.cjs", "older.mjs")).toBe("true\nhello true\n");
+});
+
+test("Yarn is asked to unpack the package, since Bun cannot run a file in Yarn's archives", () => {
+  expect(JSON.parse(readFileSync(join(installed, "package.json"), "utf8")).preferUnplugged).toBe(true);
+});
+
 test("Deno runs the client from its sources", () => {
   const sources = program(`/sources-${process.pid}`, server.address)
     .replace('"zoon"', `"${root}/mod.ts"`).replace('"zoon/recipes"', `"${root}/recipes.ts"`);

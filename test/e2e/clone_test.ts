@@ -1,0 +1,37 @@
+/** The first commands in a clone, under other settings and package managers. The clones are made up. */
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { expect, test } from "bun:test";
+import { root } from "../../packaging/repository.ts";
+import { runProcessSync } from "../kit/process.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+
+test("the README's npm pack builds the package also with ignore-scripts=true", () => {
+  const clone = makeTempDir();
+  const manifest = { name: "zoon", version: "1.0.0", scripts: { prepack: "mkdir lib" } };
+  writeFileSync(join(clone, "package.json"), JSON.stringify(manifest));
+  const [line] = /^npm pack.*$/m.exec(readFileSync(join(root, "README.md"), "utf8"))!;
+  runProcessSync(line.split(" "), {
+    cwd: clone,
+    env: { npm_config_ignore_scripts: "true" },
+    mustSucceed: true,
+  });
+  expect(existsSync(join(clone, "lib"))).toBe(true);
+});
+
+test("under Yarn, npm installs the dependencies", () => {
+  const clone = makeTempDir();
+  mkdirSync(join(clone, "scripts"));
+  cpSync(join(root, "scripts/bootstrap.mjs"), join(clone, "scripts/bootstrap.mjs"));
+  writeFileSync(join(clone, "yarn.js"), 'console.log("yarn was run"); process.exit(1);');
+  writeFileSync(join(clone, "npm"), '#!/bin/sh\necho "npm got $1"; exit 1\n', { mode: 0o755 });
+  const { err } = runProcessSync(["node", "scripts/bootstrap.mjs", "start.ts"], {
+    cwd: clone,
+    env: {
+      PATH: `${clone}${delimiter}${process.env.PATH}`,
+      npm_execpath: join(clone, "yarn.js"),
+      npm_config_user_agent: "yarn/1.22.22 npm/? node/v20.18.0",
+    },
+  });
+  expect(err).toContain("npm got ci");
+});
