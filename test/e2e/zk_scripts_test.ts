@@ -242,3 +242,13 @@ test("upgrade-check runs nothing, and objects to security settings that Apache m
   write("conf/prod.cfg", "tickTime=x");
   expect(sh('"$ZOON" upgrade-check conf')).toMatchObject(objection("conf/prod.cfg:1"));
 });
+
+test("a script that is sourced returns its exit code, and leaves the caller's options alone", () => {
+  const bin = makeTempDir();
+  runProcessSync([binary, "install-links", bin], { mustSucceed: true });
+  const script = `set -eu
+source ${bin}/zkServer.sh version
+source ${bin}/zkServer.sh --config || echo "code $?"
+[[ $- == *e*u* ]] && echo "options kept"`;
+  expect(runProcessSync(["bash", "-c", script]).out).toMatch(/^Apache ZooKeeper.*\ncode 2\noptions kept\n$/);
+});
