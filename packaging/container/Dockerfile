@@ -22,10 +22,13 @@ COPY --from=build /zoon/LICENSE /zoon/NOTICES.txt /usr/share/doc/zoon/
 RUN zoon install-links /usr/local/bin && mkdir -p /opt/bitnami/scripts/zookeeper \
   && for name in /docker-entrypoint.sh /entrypoint.sh /run.sh /opt/bitnami/scripts/zookeeper/entrypoint.sh \
   /opt/bitnami/scripts/zookeeper/run.sh /opt/bitnami/scripts/zookeeper/healthcheck.sh; do ln -s /usr/local/bin/zoon $name; done
+# Confluent's chart calls this file from a shell.
+RUN mkdir -p /etc/confluent/docker && printf '#!/bin/sh\nexec /usr/local/bin/zoon container\n' > /etc/confluent/docker/run \
+  && chmod 755 /etc/confluent/docker/run
 ENV ZOO_CONF_DIR=/conf ZOO_DATA_DIR=/data ZOO_DATA_LOG_DIR=/datalog ZOO_LOG_DIR=/logs ZOOCFGDIR=/conf
 # Started as root, the entry point gives the volumes to this user and continues as it.
 ENV ZOO_USER=zookeeper
 VOLUME ["/data", "/datalog", "/logs"]
 EXPOSE 2181 2888 3888 8080
-HEALTHCHECK CMD ["zoon", "health"]
+HEALTHCHECK --interval=5s --start-period=20m CMD ["zoon", "health"]
 ENTRYPOINT ["zoon", "container"]

@@ -116,3 +116,12 @@ test("the health check reads the file that ZOOCFG names", () => {
   const { out, err } = runProcessSync([zoonBinary, "health"], { env, cwd: conf });
   expect(out + err).toMatch(/:1\b/);
 });
+
+test.each(["PIPE", "XFSZ"])("a container's command does not ignore SIG%s", (signal) => {
+  const root = makeTempDir();
+  const script = `ulimit -c 0; sh -c 'kill -${signal} $$'; kill -l $?`;
+  const { out } = runProcessSync([zoonBinary, "container", "sh", "-c", script], {
+    env: { ZOO_CONF_DIR: root, ZOO_DATA_DIR: root, ZOO_DATA_LOG_DIR: root },
+  });
+  expect(out).toBe(`${signal}\n`);
+});

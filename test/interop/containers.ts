@@ -12,7 +12,11 @@ const imageSettings = z.object({
   Env: z.array(z.string()),
   Entrypoint: z.array(z.string()),
   Volumes: z.record(z.string(), z.unknown()),
-  Healthcheck: z.object({ Test: z.array(z.string()) }),
+  Healthcheck: z.object({
+    Test: z.array(z.string()),
+    Interval: z.number().optional(),
+    StartPeriod: z.number().optional(),
+  }),
 });
 
 export interface Image {

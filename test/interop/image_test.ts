@@ -178,6 +178,33 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("the i
     expect(existsSync(join(data, "data/version-2"))).toBe(true);
   });
 
+  test("runs as Confluent's chart starts it: user 1000, and a shell that calls its script", async () => {
+    const [data, log] = [makeVolume(), makeVolume()];
+    for (const volume of [data, log]) chownSync(volume, 1000, 1000);
+    await using server = await serve({
+      user: "1000:1000",
+      volumes: [`${data}:/var/lib/zookeeper/data`, `${log}:/var/lib/zookeeper/log`],
+      env: { ZOOKEEPER_CLIENT_PORT: "2999" },
+      entrypoint: ["bash", "-c", "ZOOKEEPER_SERVER_ID=1 /etc/confluent/docker/run"],
+    });
+    expect(server.process.out).toContain(":2999 data /var/lib/zookeeper/data ");
+  });
+
+  test("is checked every 5 s, and has 20 minutes to start", () => {
+    expect(image.settings.Healthcheck).toMatchObject({ Interval: 5e9, StartPeriod: 1200e9 });
+  });
+
+  test("with a volume only at /data, the next container asks for one at /datalog", async () => {
+    const volumes = [`${makeVolume()}:/data`];
+    await using first = await serve({ volumes });
+    await outputOf(first, "zoon shell create /lost");
+    await first.stop();
+    expect(await run({ volumes })).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("/datalog needs a volume"),
+    });
+  });
+
   test("runs as any user in the group root", async () => {
     await using server = await serve({ user: "4321:0" });
     await awaitProbe(server, "zoon health --ready");

@@ -2,6 +2,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { basename, join } from "node:path";
 import { CliError, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
+import { replaceProcess } from "../../lib/kit/process/replace_process.ts";
 import { loadZooCfg } from "../../lib/server_files/installation.ts";
 import { runServer } from "../../lib/servers/run_server.ts";
 import { readContainerCommand } from "./container_command.ts";
@@ -64,7 +65,7 @@ function runOtherCommand(command: readonly string[], file: string | undefined): 
     if (!isClient) printWarnings([error.message]);
   }
   // The command replaces this process, so it gets the signals and sets the exit code.
-  process.execve!("/usr/bin/env", ["env", ...command], process.env as Record<string, string>);
+  replaceProcess("/usr/bin/env", ["env", ...command]);
 }
 
 /**

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { flagVariables } from "../../lib/kit/connect/apache_client_settings.ts";
+import { replaceProcess } from "../../lib/kit/process/replace_process.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
 import { chooseConfigDirectory, readEnvFileVariable } from "../../lib/server_files/installation.ts";
 import { generateScript } from "./script_text.ts";
@@ -21,11 +22,7 @@ export function replaceProcessWithScript(calledAs: string, words: readonly strin
   const link = name === calledAs ? Bun.which(name) ?? name : calledAs;
   if (existsSync("/bin/sh")) {
     const shell = Bun.which("bash") ?? ["/bin/bash", "/usr/bin/bash"].find(existsSync) ?? "/bin/sh";
-    process.execve?.(
-      shell,
-      ["sh", "-c", generateScript(name, getOwnCommand()), link, ...words],
-      env as Record<string, string>,
-    );
+    replaceProcess(shell, ["sh", "-c", generateScript(name, getOwnCommand()), link, ...words]);
   }
   const isServer = name === "zkServer.sh";
   const all = isServer ? words.flatMap((word) => /^(--config)=(.*)/s.exec(word)?.slice(1) ?? word) : words;
