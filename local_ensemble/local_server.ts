@@ -41,8 +41,9 @@ export interface ServerProgram {
   /**
    * Called when the process has ended.
    * @param sent The hardest signal that it was sent; undefined if it ended by itself.
+   * @param exitCode Null if a signal ended it, or it could not start.
    */
-  onEnd?(how: string, sent: EndSignal | undefined): void;
+  onEnd?(how: string, sent: EndSignal | undefined, exitCode: number | null): void;
 }
 
 /**
@@ -154,18 +155,18 @@ export class LocalServer {
     this.#child = child;
     this.#sent = undefined;
     this.#ended = new Promise((done) => {
-      const end = (how: string) => {
+      const end = (how: string, exitCode: number | null) => {
         if (this.#child !== child) return;
         this.#child = undefined;
         this.#isPaused = false;
         this.#fsyncDelayMs = 0;
-        onEnd?.(how, this.#sent);
+        onEnd?.(how, this.#sent, exitCode);
         done();
       };
-      child.once("error", (error) => end(`cannot start: ${error.message}`));
+      child.once("error", (error) => end(`cannot start: ${error.message}`, null));
       child.once(
         "exit",
-        (code, signal) => end(signal === null ? `ended with code ${code}` : `ended by ${signal}`),
+        (code, signal) => end(signal === null ? `ended with code ${code}` : `ended by ${signal}`, code),
       );
     });
     const served = new Promise<boolean>((done) => child.stdout?.once("data", () => done(true)));

@@ -4,6 +4,7 @@ import { type EndSignal, LocalServer } from "../../local_ensemble/local_server.t
 import { WindowsJob } from "../../src/io/process/windows_processes.ts";
 import type { NodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { NodePlan } from "../lib/servers/layout.ts";
+import { plainEnds } from "../lib/servers/node_view.ts";
 import { findExitReason } from "./log_reason.ts";
 
 /** Number of bytes at the end of the log that are searched to find out why the process exited. */
@@ -39,10 +40,10 @@ export class Node extends LocalServer {
       command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent", "--faults-by-stdin"],
       hasInput: true,
       isDetached: true,
-      onEnd: (how, sent) => {
+      onEnd: (how, sent, exitCode) => {
         this.#killGuardProcess();
         rmSync(paths.pidFile, { force: true });
-        events.onEnd(this.#explainExit(how, sent));
+        events.onEnd(this.#explainExit(how, sent, exitCode));
       },
     });
     this.#pidFile = paths.pidFile;
@@ -98,10 +99,10 @@ export class Node extends LocalServer {
   }
 
   /** @returns Why the process has ended. */
-  #explainExit(how: string, sent: EndSignal | undefined): string {
-    if (sent !== undefined) return sent === "SIGKILL" ? "killed" : "stopped";
-    if (how === "ended with code 0") return "stopped, but not by this launcher";
-    const logged = how.startsWith("ended with") ? findExitReason(this.log(tailBytes)) : undefined;
+  #explainExit(how: string, sent: EndSignal | undefined, exitCode: number | null): string {
+    if (sent !== undefined) return sent === "SIGKILL" ? plainEnds.killed : plainEnds.stopped;
+    if (exitCode === 0) return plainEnds.stoppedByOther;
+    const logged = exitCode === null ? undefined : findExitReason(this.log(tailBytes));
     return logged === undefined ? how : `${how}: ${logged}`;
   }
 }

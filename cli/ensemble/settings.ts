@@ -1,5 +1,5 @@
 import { ConfigError } from "../../src/config/config_error.ts";
-import { explainIgnoredLine } from "../../src/config/key_report.ts";
+import { explainIgnoredLine, unusedApacheKeys } from "../../src/config/key_report.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readFile } from "../lib/kit/files/read_file.ts";
@@ -69,7 +69,7 @@ export function checkSettings(
       readFile: (path) => path === config ? Buffer.from(text, "latin1") : readFile(path),
     });
     return notices.flatMap(({ message, fields }) =>
-      message.endsWith("no effect in Zoon") ? `${message}: ${fields.keys}` : []
+      message === unusedApacheKeys ? `${message}: ${fields.keys}` : []
     );
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -1,11 +1,14 @@
 import { describeTlsError } from "../tls/library_error.ts";
 
+/** Begins the message for a host that neither accepts nor refuses a connection. */
+export const doesNotAnswer = "does not answer";
+
 /** The message for each network or TLS error code. */
 const problems: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused, nothing listens there",
   ENOTFOUND: "no such host",
   EAI_AGAIN: "the name service is not responding",
-  ETIMEDOUT: "does not answer",
+  ETIMEDOUT: doesNotAnswer,
   EHOSTUNREACH: "no route to host",
   ENETUNREACH: "no route to host",
   EADDRNOTAVAIL: "no local address or port is available for the connection",

@@ -26,6 +26,9 @@ export interface KeyReport {
   readonly misspelt: ReadonlyMap<string, ConfigEntry>;
 }
 
+/** The warning about keys that only Apache acts on. */
+export const unusedApacheKeys = "These keys of Apache ZooKeeper have no effect in Zoon";
+
 /** The warning about unknown keys that have a security prefix, such as `ssl.`. */
 export const unknownGuardKeys =
   "Security may differ from Apache's: Zoon does not know these keys, and ignores them";
@@ -126,7 +129,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   }
   if (unused.length > 0) {
     notices.push(
-      makeWarning("These keys of Apache ZooKeeper have no effect in Zoon", { keys: unused.join(", ") }),
+      makeWarning(unusedApacheKeys, { keys: unused.join(", ") }),
     );
   }
   if (unknown.length > 0) {

@@ -1,3 +1,4 @@
+import { logTexts } from "../admin/log_texts.ts";
 import type { Logger } from "../base/log.ts";
 import { decodeText, JuteError, type JuteReader } from "../jute/reader.ts";
 import { chunks } from "../jute/chunk_pool.ts";
@@ -314,7 +315,7 @@ export class Preparation {
 
   /** Refuses a sequential child of a znode that has no numbers left. @returns The error for the client. */
   refuseSequential(parent: string): number {
-    this.settings.log.warn("Sequential create refused: the parent has no sequence numbers left", {
+    this.settings.log.warn(`${logTexts.noSequenceNumbers}: the parent has no sequence numbers left`, {
       parent,
       remedy: sequenceRemedy,
     });

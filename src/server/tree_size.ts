@@ -1,3 +1,4 @@
+import { logTexts } from "../admin/log_texts.ts";
 import { type TreeSizeStatus, treeWarningPart } from "../admin/status_view.ts";
 import type { LogFields, Logger } from "../base/log.ts";
 import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
@@ -81,7 +82,7 @@ export class TreeSize implements PeriodicTask {
     const parent = path.slice(0, path.lastIndexOf("/"));
     if ([...logged.values()].filter((one) => one === parent).length >= refusalLog.linesPerParentMax) return;
     logged.set(session, parent);
-    this.#log.warn("Write refused: the tree is full", {
+    this.#log.warn(logTexts.treeFull, {
       path,
       session: sessionIdToHex(session),
       ...this.#makeLogFields(),

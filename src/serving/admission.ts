@@ -1,3 +1,4 @@
+import { logTexts } from "../admin/log_texts.ts";
 import type { LimitName } from "../admin/limit_table.ts";
 import { LimitedLog } from "../base/limited_log.ts";
 import { limits } from "../base/limits.ts";
@@ -73,7 +74,7 @@ export class Admission {
     }
     metrics.connectionsRejected.add(1);
     if (!this.isStopping) this.#memory.refusals.connections++;
-    this.#log.warn("Connection refused", { address: socket.remoteAddress, reason });
+    this.#log.warn(logTexts.connectionRefused, { address: socket.remoteAddress, reason });
     socket.end();
     return true;
   }
@@ -142,8 +143,9 @@ export class Admission {
     const { config: { limits: { frameBytesMax } }, metrics } = this.#options;
     const protocol = client.sessionId === 0n ? detectForeignProtocol(length) : undefined;
     if (protocol !== undefined) {
-      const text =
-        `Client disconnected: it speaks ${protocol}, and this port is for ZooKeeper clients without TLS`;
+      const text = `Client disconnected: ${
+        logTexts.foreignProtocol(protocol)
+      } for ZooKeeper clients without TLS`;
       return this.#warn(text, client);
     }
     if (length > frameBytesMax) metrics.largeRequestsRejected.add(1);

@@ -1,4 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { logTexts } from "../../../src/admin/log_texts.ts";
 import { getSicknessRemedy, sicknessCauses } from "../../../src/admin/sickness_text.ts";
 import { sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
 import { detectForeignProtocol } from "../../../src/serving/foreign_protocol.ts";
@@ -10,12 +11,16 @@ import { nounFor } from "../kit/text/quantities.ts";
 /** At most this many bytes are read from the end of a log. */
 const logBytesMax = 64 * 1024 * 1024;
 
-/** For each cause of sickness: the text that identifies it in the log, and the finding to report. */
+/** For each cause of sickness: the finding to report. */
 const sicknesses = {
-  disk: { sign: "an fsync in", seen: "an fsync took more than 1 s" },
-  standstill: { sign: "stood still", seen: "the process stood still" },
-  port: { sign: "its quorum port", seen: "the server was elected, but its quorum port could not be reached" },
+  disk: "an fsync took more than 1 s",
+  standstill: "the process stood still",
+  port: "the server was elected, but its quorum port could not be reached",
 };
+
+function matchAnyOf(...patterns: readonly string[]): RegExp {
+  return new RegExp(patterns.join("|"));
+}
 
 /** Log lines that indicate a fault, as Apache's servers and Zoon write them. */
 const signs: readonly {
@@ -37,50 +42,50 @@ const signs: readonly {
       "find the client by the address in that log line: HTTP must go to admin.serverPort, and TLS to secureClientPort",
   },
   {
-    pattern: /it speaks (HTTP|TLS), and this port is/,
+    pattern: new RegExp(logTexts.foreignProtocol("(HTTP|TLS)")),
     severity: "warning",
     seen: ([, protocol]) => `clients speak ${protocol} to a port that expects the ZooKeeper protocol`,
     advice:
       "find the client by the address in that log line: HTTP must go to admin.serverPort, and TLS to secureClientPort",
   },
   {
-    pattern: /fsync-ing the write ahead log .* took \d+ ?ms|Slow fsync of the txn log/,
+    pattern: matchAnyOf(logTexts.slowFsync, "fsync-ing the write ahead log .* took \\d+ ?ms"),
     severity: "warning",
     seen: () => "fsyncs of the txn log were slow",
     advice: "give the log a device of its own with dataLogDir",
   },
   ...sicknessCauses.map((cause) => ({
-    pattern: new RegExp(`This server is sick.*${sicknesses[cause].sign}`),
+    pattern: new RegExp(`${logTexts.sick}.*${logTexts.sickBecause[cause]}`),
     severity: "warning" as const,
-    seen: () => sicknesses[cause].seen,
+    seen: () => sicknesses[cause],
     advice: getSicknessRemedy({ cause }),
   })),
   {
-    pattern: /The disk does not take writes|No space left on device/,
+    pattern: matchAnyOf(logTexts.diskRefuses, "No space left on device"),
     severity: "error",
     seen: () => "the disk was full or failing, and writes were refused",
     advice: "make room; never delete the newest snapshot or the logs since the snapshot before it",
   },
   {
-    pattern: /Write refused: the tree is full/,
+    pattern: new RegExp(logTexts.treeFull),
     severity: "error",
     seen: () => "the tree had reached maxTreeBytes, and writes were refused",
     advice: "delete znodes in the subtree that the line names, or add memory and raise maxTreeBytes",
   },
   {
-    pattern: /Sequential create refused/,
+    pattern: new RegExp(logTexts.noSequenceNumbers),
     severity: "error",
     seen: () => "a znode had no sequence numbers left, and sequential creates were refused",
     advice: sequenceRemedy,
   },
   {
-    pattern: /TLS connection (?:of another server )?refused/,
+    pattern: matchAnyOf(logTexts.tlsClientRefused, logTexts.tlsServerRefused),
     severity: "warning",
     seen: () => "TLS connections were refused",
     advice: "fix the cause that the log line gives, on the machine with that address",
   },
   {
-    pattern: /Too many connections from|Connection refused.*maxClientCnxns/,
+    pattern: matchAnyOf(`${logTexts.connectionRefused}.*maxClientCnxns`, "Too many connections from"),
     severity: "warning",
     seen: () => "clients were refused: too many connections from one address",
     advice: "look for a client that leaks connections; behind a NAT, raise maxClientCnxns",

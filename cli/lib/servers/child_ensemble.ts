@@ -17,7 +17,7 @@ import { getOwnCommand } from "../kit/self.ts";
 import { awaitWithTimeout } from "../kit/within.ts";
 import { isInMemory } from "../server_files/emptied_directory.ts";
 import { nodePaths } from "./ensemble_directory.ts";
-import { isServing, type NodeView } from "./node_view.ts";
+import { isServing, type NodeView, plainEnds } from "./node_view.ts";
 
 const startMaxMs = 60_000;
 const logTail = { bytes: 16 * 1024, lines: 20 };
@@ -117,7 +117,7 @@ export class ChildEnsemble implements AsyncDisposable {
       if (isServing(state)) this.#notServing.delete(node);
       else this.#notServing.add(node);
       if (this.#notServing.size === 0) this.#started.resolve(true);
-      if (state !== "down" || reason === null || /^(killed|stopped)/.test(reason)) return;
+      if (state !== "down" || reason === null || Object.values(plainEnds).includes(reason)) return;
       this.#showLog(node, reason);
       this.#started.resolve(failure(`the ensemble did not start, because node ${node} failed`));
     }

@@ -99,3 +99,10 @@ export function hasSettled(nodes: readonly NodeView[]): boolean {
   return leaders.length === 1 && healthy.includes(leaders[0]) &&
     healthy.every(({ state }) => isServing(state) && state !== "read-only");
 }
+
+/** The reasons for a node to be down that are not a failure of its server. */
+export const plainEnds = {
+  killed: "killed",
+  stopped: "stopped",
+  stoppedByOther: "stopped, but not by this launcher",
+};

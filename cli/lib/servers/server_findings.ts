@@ -1,8 +1,9 @@
 /** The table of faults that a single server can have: each row gives a test, severity, cause and remedy. */
 import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.ts";
 import { describeSickness, getSicknessRemedy, hasFallenBehind } from "../../../src/admin/sickness_text.ts";
+import { doesNotAnswer } from "../../../src/client/dial_problem.ts";
 import { describeDiskError } from "../kit/connect/diagnosis.ts";
-import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
+import { hadTooLittleTime, seemsFrozen } from "../kit/connect/four_letter_word.ts";
 import { formatBytes, formatCount } from "../kit/text/quantities.ts";
 import type { Finding } from "./finding.ts";
 import { collectLimitFindings } from "./limit_findings.ts";
@@ -37,23 +38,23 @@ const sameTimeoutsMin = 5;
 const defaultBytesMax = 1_048_575;
 const largeReplyBytes = 0.8 * defaultBytesMax;
 
-const table: readonly Row[] = [
-  {
+const table: Readonly<Record<string, Row>> = {
+  noAnswer: {
     find: ({ problem }) => {
       if (problem === undefined) return undefined;
       if (problem.endsWith(seemsFrozen)) return { severity: "error", seen: problem, advice: frozenRemedy };
-      if (problem.startsWith("gave no answer")) {
+      if (problem.startsWith(hadTooLittleTime)) {
         return { severity: "error", seen: problem, advice: "ask again with a longer --timeout" };
       }
       return {
         severity: "error",
-        seen: problem.startsWith("does not answer") ? problem : `does not answer: ${problem}`,
+        seen: problem.startsWith(doesNotAnswer) ? problem : `${doesNotAnswer}: ${problem}`,
         advice: "start it, or check the address and the firewall",
       };
     },
   },
-  { isUrgent: true, find: ({ failedLookups }) => describeFailedLookups(failedLookups) },
-  {
+  failedLookups: { isUrgent: true, find: ({ failedLookups }) => describeFailedLookups(failedLookups) },
+  sickness: {
     isUrgent: true,
     find: ({ sickness }) =>
       sickness && {
@@ -62,7 +63,7 @@ const table: readonly Row[] = [
         advice: getSicknessRemedy(sickness),
       },
   },
-  {
+  refusedWords: {
     find: ({ refused }) =>
       refused.length === 0 ? undefined : {
         severity: "note",
@@ -70,15 +71,15 @@ const table: readonly Row[] = [
         advice: `add ${refused.join(",")} to 4lw.commands.whitelist`,
       },
   },
-  { isUrgent: true, find: findDiskError },
-  {
+  diskError: { isUrgent: true, find: findDiskError },
+  waiting: {
     find: (server, all) => {
       const waiting = explainWaiting(server, all);
       const serves = server.isServing ? "serves only reads" : "serves no clients";
       return waiting && { severity: "error", seen: `${serves}: ${waiting.seen}`, advice: waiting.next };
     },
   },
-  {
+  healed: {
     isUrgent: true,
     find: ({ figures }) => {
       const reason = figures?.get("healed_reason");
@@ -94,7 +95,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  slowDiskNow: {
     isUrgent: true,
     find: (server) => {
       const recent = readMntrNumber(server, "recent_fsync_ms");
@@ -105,7 +106,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  slowDiskSinceStart: {
     find: (server) => {
       const average = readMntrNumber(server, "avg_fsynctime"),
         worst = readMntrNumber(server, "max_fsynctime");
@@ -132,7 +133,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  fewFileDescriptors: {
     find: (server) => {
       const open = readMntrNumber(server, "open_file_descriptor_count"),
         most = readMntrNumber(server, "max_file_descriptor_count");
@@ -144,7 +145,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  outstandingRequests: {
     find: (server) => {
       const waiting = readMntrNumber(server, "outstanding_requests");
       return waiting <= outstandingMax ? undefined : {
@@ -154,7 +155,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  digestMismatches: {
     isUrgent: true,
     find: (server) => {
       const mismatches = readMntrNumber(server, "digest_mismatches_count");
@@ -177,7 +178,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  expiringCertificate: {
     isUrgent: true,
     find: ({ figures }) => {
       const days = Number(figures?.get("tls_certificate_days_left") ?? Infinity);
@@ -190,7 +191,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  busyAddress: {
     find: ({ connections = [], conf }) => {
       const limit = Number(conf?.get("maxClientCnxns") ?? 0);
       const [address, count] = findBusiestAddress(connections);
@@ -202,7 +203,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  refusedConnections: {
     find: (server) => {
       const refused = readMntrNumber(server, "connection_rejected");
       return !(refused > 0) ? undefined : {
@@ -212,7 +213,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  largeMessages: {
     find: (server) => {
       const largest = readMntrNumber(server, "max_client_response_size"),
         rejected = readMntrNumber(server, "large_requests_rejected");
@@ -229,7 +230,7 @@ const table: readonly Row[] = [
       };
     },
   },
-  {
+  boundedSessionTimeouts: {
     find: ({ connections = [], conf }) => {
       for (const key of ["minSessionTimeout", "maxSessionTimeout"]) {
         const bound = conf?.get(key);
@@ -245,7 +246,7 @@ const table: readonly Row[] = [
       return undefined;
     },
   },
-  {
+  unlistedId: {
     find: ({ conf, members = [] }) => {
       const id = conf?.get("serverId");
       if (
@@ -260,9 +261,9 @@ const table: readonly Row[] = [
       };
     },
   },
-];
+};
 
-export function findServerFaults(servers: readonly ServerEvidence[], rows = table): Finding[] {
+export function findServerFaults(servers: readonly ServerEvidence[], rows = Object.values(table)): Finding[] {
   return servers.flatMap((server) =>
     rows.flatMap((row) => {
       const fault = row.find(server, servers);
@@ -276,7 +277,7 @@ export function findServerFaults(servers: readonly ServerEvidence[], rows = tabl
  *   serving.
  */
 export function findUrgentFaults(servers: readonly ServerEvidence[]): Finding[] {
-  const urgentRows = table.filter(({ isUrgent }) => isUrgent);
+  const urgentRows = Object.values(table).filter(({ isUrgent }) => isUrgent);
   return [
     ...findServerFaults(servers, urgentRows),
     ...findFollowerFaults(servers),

@@ -1,3 +1,4 @@
+import { logTexts } from "../../admin/log_texts.ts";
 import type { Logger } from "../../base/log.ts";
 import type { HandshakeCounts, Socket, SocketEvents, TlsUse } from "../../base/network.ts";
 import { isProbe } from "../../protocol/port_probe.ts";
@@ -198,9 +199,7 @@ export class TlsGate {
     this.#loggedMs = nowMs;
     this.#unlogged = 0;
     this.#options.logger.warn(
-      this.#options.peers === undefined
-        ? "TLS connection refused"
-        : "TLS connection of another server refused",
+      this.#options.peers === undefined ? logTexts.tlsClientRefused : logTexts.tlsServerRefused,
       { address, reason, ...more },
     );
   }

@@ -1,3 +1,4 @@
+import { logTexts } from "../../admin/log_texts.ts";
 import type { ServerMode } from "../../admin/status_view.ts";
 import { assert } from "../../base/assert.ts";
 import { Deque } from "../../base/deque.ts";
@@ -407,7 +408,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   onRefused(firstZxid: Zxid, error: DiskError): void {
     const { commits, logger, learners } = this.#options;
     if (!this.#isDiskFull) {
-      logger.error("The disk does not take writes: client writes are refused until it recovers", {
+      logger.error(`${logTexts.diskRefuses}: client writes are refused until it recovers`, {
         error: error.code,
         file: error.path,
         zxid: `0x${zxidToHex(firstZxid)}`,

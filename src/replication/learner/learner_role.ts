@@ -1,3 +1,4 @@
+import { logTexts } from "../../admin/log_texts.ts";
 import { assert } from "../../base/assert.ts";
 import { Deque } from "../../base/deque.ts";
 import type { DiskError } from "../../base/disk.ts";
@@ -201,7 +202,7 @@ export class LearnerRole implements Role {
    */
   onRefused(firstZxid: Zxid, error: DiskError): void {
     this.#options.logger.error(
-      "The disk does not take writes: this server stops following until the disk recovers",
+      `${logTexts.diskRefuses}: this server stops following until the disk recovers`,
       {
         error: error.code,
         file: error.path,

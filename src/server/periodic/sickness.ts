@@ -2,6 +2,7 @@
  * Reports in the log and in `mntr` that this server is sick: its disk is slow, its process was paused, or it
  * was elected and could not be reached. `member/lifecycle.ts` decides what a member does about it.
  */
+import { logTexts } from "../../admin/log_texts.ts";
 import { getSicknessRemedy } from "../../admin/sickness_text.ts";
 import type { SicknessStatus } from "../../admin/status_view.ts";
 import { timeouts } from "../../base/timeouts.ts";
@@ -48,7 +49,7 @@ export class Sickness {
     const { silentLeaderMs, world: { clock } } = this.#options;
     // A long computation is not sickness: any other server would need as long for it.
     if (idleMs < Math.max(timeouts.silentLeaderMs, silentLeaderMs)) return;
-    const reason = `the process stood still for ${formatSeconds(ms)}`;
+    const reason = `the process ${logTexts.sickBecause.standstill} for ${formatSeconds(ms)}`;
     this.#past.set("standstill", { reason, atMs: clock.monotonicMs() });
   }
 
@@ -64,7 +65,7 @@ export class Sickness {
    * This server was elected, but too few followers connected. @param address The address of its quorum port.
    */
   onPortUnreachable(address: string): void {
-    const reason = `it was elected, and too few followers reached its quorum port ${address}`;
+    const reason = `it was elected, and too few followers reached ${logTexts.sickBecause.port} ${address}`;
     this.#past.set("port", { reason, atMs: this.#options.world.clock.monotonicMs() });
     this.#logChange();
   }
@@ -87,7 +88,7 @@ export class Sickness {
 
   #describeSlowCall({ directory, ms, hasEnded }: SlowCall): string {
     const time = hasEnded ? `took ${formatSeconds(ms)}` : `has taken ${formatSeconds(ms)} so far`;
-    return `a write or an fsync in ${this.#options.world.absolutePath(directory)} ${time}`;
+    return `a write or ${logTexts.sickBecause.disk} ${this.#options.world.absolutePath(directory)} ${time}`;
   }
 
   #warnOfSlowNonLogFile(): void {
@@ -110,7 +111,7 @@ export class Sickness {
     this.#logged = status?.cause;
     const { logger } = this.#options.world;
     if (status === undefined) logger.info("This server is healthy again");
-    else logger.warn("This server is sick", { reason: status.reason, remedy: getSicknessRemedy(status) });
+    else logger.warn(logTexts.sick, { reason: status.reason, remedy: getSicknessRemedy(status) });
   }
 }
 

@@ -1,3 +1,4 @@
+import { logTexts } from "../../admin/log_texts.ts";
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { AsyncDisk, DiskError } from "../../base/disk.ts";
@@ -274,6 +275,6 @@ export class LogWriter {
     this.counters.fsyncs++;
     this.counters.lastFsyncMs = ms;
     this.#options.recentFsyncs?.record(ms, this.#startMs + ms);
-    if (ms > fsyncWarningMs) logger.warn("Slow fsync of the txn log", { ms: Math.round(ms), directory });
+    if (ms > fsyncWarningMs) logger.warn(logTexts.slowFsync, { ms: Math.round(ms), directory });
   }
 }

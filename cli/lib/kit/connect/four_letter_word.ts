@@ -1,7 +1,13 @@
 /** Sends four-letter words to servers, Apache's and ours. */
 import { connect, isIP } from "node:net";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
-import { describeDialError, isRefused, isReset, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
+import {
+  describeDialError,
+  doesNotAnswer,
+  isRefused,
+  isReset,
+  isTlsRefusal,
+} from "../../../../src/client/dial_problem.ts";
 import { connectSecurely, makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { explainTimeout, isImplausibleTimeout } from "../text/timeouts.ts";
 import { getClientTls } from "./client_tls.ts";
@@ -31,6 +37,9 @@ const dropsAfterHandshake =
 
 /** End of the message for a server that accepts a connection but sends nothing. */
 export const seemsFrozen = "its process is frozen, or this is not its client port";
+
+/** Start of the message for a timeout that is too short for a healthy server. */
+export const hadTooLittleTime = "gave no answer";
 
 /** Longest reply accepted, in bytes. No ZooKeeper server sends more. */
 const answerBytesMax = 16 * 1024 * 1024;
@@ -91,8 +100,8 @@ type Step = "lookup" | "connect" | "answer";
 
 function describeSilence(step: Step, timeoutMs: number): string {
   const within = `within ${explainTimeout(timeoutMs)}`;
-  if (isImplausibleTimeout(timeoutMs)) return `gave no answer ${within}`;
+  if (isImplausibleTimeout(timeoutMs)) return `${hadTooLittleTime} ${within}`;
   if (step === "lookup") return `the DNS lookup of its name got no answer ${within}`;
-  if (step === "connect") return `does not answer ${within}`;
+  if (step === "connect") return `${doesNotAnswer} ${within}`;
   return `accepts connections but does not answer ${within}: ${seemsFrozen}`;
 }

@@ -6,6 +6,7 @@
 import { type ClientOptions, ConnectionLossError, ZkError, type ZooKeeper } from "../../../../mod.ts";
 import { limits } from "../../../../src/base/limits.ts";
 import { makeBadArgumentsError } from "../../../../src/client/errors.ts";
+import { notSent } from "../../../../src/client/request_pipe.ts";
 
 /** Client options that leave the size limit of requests to the server. */
 export const anyRequestSize = { requestBytesMax: 0x7fff_ffff } satisfies ClientOptions;
@@ -36,7 +37,7 @@ export async function checkRequestSize(client: ZooKeeper, bytes: number, path: s
     if (!(error instanceof ZkError)) throw error;
     // An error reply proves that the server accepts a request of this size.
     if (!(error instanceof ConnectionLossError)) return;
-    if (error.reason.startsWith("not sent")) throw error;
+    if (error.reason.startsWith(notSent)) throw error;
     const reason = `${bytes} bytes were not sent, because the server disconnects on requests this large. ` +
       "Raise jute.maxbuffer on all servers";
     throw makeBadArgumentsError("write", path, reason);
