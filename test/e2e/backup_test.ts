@@ -7,6 +7,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  rmSync,
   watch,
   writeFileSync,
 } from "node:fs";
@@ -108,26 +109,31 @@ test("a save that is killed leaves no backup, and the next one succeeds", async 
   expect((await zoon("backup", "status", file)).code).toBe(0);
 });
 
-test("a restore that is killed leaves the old data", async () => {
-  const directory = makeTempPath();
+/** Restores over other data, and kills that. @returns False if the signal came too late. */
+async function killRestore(words: readonly string[], directory: string): Promise<boolean> {
+  rmSync(directory, { recursive: true, force: true });
   const old = await startServer({ cfg: null, dataDir: directory });
   const client = await connect(`127.0.0.1:${old.port}`);
   await client.create("/n");
   await client.create("/n/1000000");
   await client.close();
   await old.stop();
-  const words = ["backup", "restore", "--move-old", backup, directory];
   const versionDir = join(directory, "version-2");
   const watcher = watch(versionDir, (_event, name) => name?.endsWith(".partial") && run.signal("SIGKILL"));
   const run = startZoon(words);
-  await run.ended;
+  const { code, err } = await run.ended;
   watcher.close();
-  // If this process is slow, the signal comes after the new snapshot is complete.
-  if (hasPartialFile(versionDir)) {
-    expect(await numbersIn(directory)).toEqual([1000000]);
-    const again = await zoon(...words, "--json");
-    expect(readdirSync(JSON.parse(again.out).oldData[0])).toContain("snapshot.0");
-  } else expect((await zoon(...words)).code).toBe(0);
+  if (code !== 0 && code !== 137) throw new Error(err);
+  return hasPartialFile(versionDir);
+}
+
+test("a restore that is killed leaves the old data", async () => {
+  const directory = makeTempPath();
+  const words = ["backup", "restore", "--move-old", backup, directory];
+  await until("a restore to be killed while it writes", () => killRestore(words, directory));
+  expect(await numbersIn(directory)).toEqual([1000000]);
+  const again = await zoon(...words, "--json");
+  expect(readdirSync(JSON.parse(again.out).oldData[0])).toContain("snapshot.0");
   expect(await numbersIn(directory)).not.toContain(1000000);
 });
 

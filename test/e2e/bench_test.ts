@@ -1,9 +1,9 @@
 /**
  * `zoon bench` as a process against Zoon servers: what it counts, and its clean-up. A run ends after `--ops`
- * or by a signal, as one of fixed length may fail on a slow machine. Rates and latencies are tested in
- * virtual time, in unit/cli/bench/round_test.ts.
+ * or by a signal, as one of fixed length may fail on a slow machine. Rates, latencies and verdicts are
+ * tested in virtual time, in unit/cli/bench/.
  */
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import type { Report } from "../../cli/bench/report/report.ts";
 import { type RunningProcess, startProcess } from "../kit/process.ts";
@@ -236,9 +236,11 @@ describe("zoon bench", () => {
   });
 
   describe("with faults", () => {
-    const dataDir = makeTempPath();
+    let dataDir: string;
     let ensemble: RunningProcess;
-    beforeAll(async () => {
+    // A new ensemble has a leader. After the faults of another test it may be in an election.
+    beforeEach(async () => {
+      dataDir = makeTempPath();
       ensemble = startZoon([
         "ensemble",
         "--base-port",
@@ -250,7 +252,7 @@ describe("zoon bench", () => {
       ]);
       await ensemble.line(/"ready"/);
     });
-    afterAll(() => ensemble.stop());
+    afterEach(() => ensemble.stop());
 
     async function expectAllRunning(): Promise<void> {
       const { nodes } = JSON.parse(
@@ -259,22 +261,19 @@ describe("zoon bench", () => {
       expect(nodes.map(({ state }: { state: string }) => state).join()).not.toMatch(/down|paused/);
     }
 
-    test(
-      "kills the leader half way through, starts it again, and looks for the writes on each server",
-      async () => {
-        const { code, out } = await bench(
-          `--data-dir ${dataDir} --kill-leader --connections 6 --keys 10 --duration 2s --mix get,set --json`,
+    test.each([1, 2])(
+      "kills the leader, starts it again, and finds the writes of %d workers",
+      async (workers) => {
+        const load = `--mix get,set --connections 6 --keys 10 --workers ${workers}`;
+        const run = startZoon(
+          `bench --data-dir ${dataDir} ${load} --fault kill:leader@1s --duration 10m --ticks --json`,
         );
-        const { failover, faults, results: [{ problem }] }: Report = JSON.parse(out);
-        const [event] = faults!.events;
-        // On a slow machine there may be an election just then, or it may outlast the run.
-        expect(`${event.state} ${event.problem}`).toMatch(
-          /^leader null$|did not have a leader at that time$/,
-        );
-        expect(code).toBe(problem === null && event.problem === null ? 0 : 1);
-        expect(failover).toMatchObject({ node: event.node, writeSilenceMs: event.writeSilenceMs });
-        expect(failover!.killedAtMs).toBeGreaterThanOrEqual(1000);
-        expect(faults!.writes.servers.filter(({ missing }) => missing !== 0)).toEqual([]);
+        await awaitRecovery(run);
+        const { events, writes, lostConnections } = (await stopRun(run)).faults!;
+        expect(events).toMatchObject([{ state: "leader", problem: null }]);
+        expect(events[0].writeSilenceMs).toBeGreaterThan(0);
+        expect(lostConnections).toBeGreaterThan(0);
+        expect(writes.missing).toBe(0);
         await expectAllRunning();
       },
     );
@@ -294,15 +293,9 @@ describe("zoon bench", () => {
     });
   });
 
-  test("check says PASS or FAIL line by line, and its exit code says whether all passed", async () => {
+  test("check prints a line for each limit, and leaves nothing", async () => {
     const run = startZoon(["bench", "check", "-s", hosts, "--duration", "1s"]);
-    const { code } = await run.ended;
-    const verdicts = run.out.trim().split("\n").filter((line) => /^(PASS|FAIL)\b/.test(line));
-    expect(run.out).toMatch(/^(PASS|FAIL) {2}Throughput /m);
-    expect(verdicts).toHaveLength(8);
-    const failed = verdicts.some((line) => line.startsWith("FAIL "));
-    expect(verdicts.at(-1)).toBe(failed ? "FAIL" : "PASS");
-    expect(code).toBe(failed ? 1 : 0);
+    expect((await run.ended).out.match(/^(PASS|FAIL)\b/gm)).toHaveLength(8);
     expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
   });
 

@@ -286,7 +286,7 @@ test("busy ports are named with their processes and the remedy, and no files sta
   expect(code).toBe(1);
   expect(out).toBe("");
   expect(err).toContain(`port ${port} (node 2, clients) is used by process ${process.pid} (`);
-  expect(err).toMatch(/\nor use other ports: \S+ ensemble --data-dir \S+ --base-port \d+\n$/);
+  expect(err).toMatch(/\nor use other ports: .+ ensemble --data-dir \S+ --base-port \d+\n$/);
   expect(existsSync(dataDir)).toBe(false);
 });
 

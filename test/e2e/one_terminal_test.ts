@@ -2,6 +2,7 @@
 import { realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
+import { quoteForShell } from "../../cli/lib/kit/text/shell_word.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { runProcess, runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
@@ -95,6 +96,8 @@ test.if(hasOwnNetwork)("commands in another directory find the ensemble on the d
   const killed = [1, 2, 3].map((id) => `node ${id} is killed`);
   expect(out).toEqual(["Created /a", "1", ...killed, `the ensemble in ${dataDir} is down`, ""]);
   const using = `zoon: using the ensemble in ${dataDir}\n`;
-  const refusal = `zoon: there is no ensemble in ./zoon-ensemble: "${zoonBinary} ensemble" makes one\n`;
+  const refusal = `zoon: there is no ensemble in ./zoon-ensemble: "${
+    quoteForShell(zoonBinary)
+  } ensemble" makes one\n`;
   expect(err).toBe(using.repeat(3) + refusal + using);
 });

@@ -1,5 +1,5 @@
 /** The npm package as users get it: packed, installed into a project, used from each runtime. */
-import { cpSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { packForNpm } from "../../packaging/release/build.ts";
@@ -188,6 +188,7 @@ test("the example of a service passes its own tests", () => {
 });
 
 test("npx zoon runs the program", () => {
-  expect(run("npx", "zoon", "--version")).toMatch(/^zoon \d+\.\d+\.\d+ .*built from /);
+  const origin = existsSync(join(root, ".git")) ? "built from " : "from source";
+  expect(run("npx", "zoon", "--version")).toMatch(new RegExp(`^zoon \\d+\\.\\d+\\.\\d+ .*${origin}`));
   expect(run("npx", "zoon", "status", "-s", server.address)).toContain("standalone");
 });

@@ -10,6 +10,7 @@ import { freePort } from "../../local_ensemble/free_port.ts";
 import { expectFailure } from "../kit/failure.ts";
 import { Chance } from "../kit/chance.ts";
 import { type RunningProcess, type RunOptions, runProcess } from "../kit/process.ts";
+import { startProxy } from "../kit/proxy.ts";
 import type { RunningServer } from "../kit/server.ts";
 import { until } from "../kit/wait.ts";
 import { startZoon, zoonBinary } from "../kit/zoon.ts";
@@ -124,7 +125,6 @@ test("exists, expect and wait end with 1 for no, and with 3 if they could not as
     ),
   );
   expect(codes).toEqual([[1, 3, 3], [1, 3, 3], [1, 3, 3]]);
-  expect((await runShell(["-s", dead, "wait", "/nope", "--timeout", "10ms"])).err).toMatch(noAnswer);
   expect((await runShell(["-s", dead, "--timeout", "300ms", "--wait-for-connection", "quit"])).code).toBe(1);
 });
 
@@ -264,6 +264,12 @@ test("--keep-going and --pipeline print and write the same as if each line waite
 });
 
 describe("wait", () => {
+  test("ends with 3 if its time is over before a server has answered", async () => {
+    using mute = await startProxy(fixture.server.address, () => ({ onRequest: () => new Promise(() => {}) }));
+    expect(await runShell(["-s", mute.address, "wait", "/", "--timeout", "10ms"]))
+      .toMatchObject({ code: 3, err: expect.stringMatching(noAnswer) });
+  });
+
   test("warns that the shell's --timeout does not end it", async () => {
     const warning = "so wait has no time limit. Put --timeout after wait";
     const [single, strict, script, limited] = await Promise.all([

@@ -193,7 +193,7 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
     expect(await commands.both.undelete(way)).toBe("A");
     expect(await commands.both["ensemble in the shell"](way)).toBe("refused");
     expect((await zoon("ensemble kill 1", way)).err).toMatch(
-      /^zoon: the ensemble in .\/zoon-ensemble is not running: "\S*zoon ensemble" starts it\n$/,
+      /^zoon: the ensemble in .\/zoon-ensemble is not running: ".+ ensemble" starts it\n$/,
     );
   });
 

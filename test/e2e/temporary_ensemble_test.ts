@@ -83,7 +83,7 @@ test("the bench compares ensembles with and without observers", async () => {
 test("each value of --vary gets its servers, and each round its fault", async () => {
   const fault = "--fault kill:1@100ms+100ms --goal max<20s --rounds 2 --duration 1s";
   const run = start(`bench --servers 3 --vary tickTime=600,700 ${fault} ${brief}`, ...patientFlags);
-  const { code } = await run.ended;
+  await run.ended;
   const { clusters, results, variants }: Report = JSON.parse(run.out);
   expect(clusters.map(({ servers }) => servers[0].configuration?.tickTime)).toEqual(["600", "700"]);
   expect(variants.map(({ name, rounds }) => [name, rounds.length])).toEqual([["tickTime=600", 2], [
@@ -94,7 +94,6 @@ test("each value of --vary gets its servers, and each round its fault", async ()
     expect(faults!.events).toMatchObject([{ action: "kill", node: 1 }]);
     expect([faults!.writes.missing, goal!.lines.at(-1)!.text]).toEqual([0, "No session was lost"]);
   }
-  expect(code).toBe(results.every(({ goal, problem }) => goal!.passed && problem === null) ? 0 : 1);
 });
 
 test.if(existsSync("/dev/shm"))(

@@ -79,6 +79,10 @@ export const commands: readonly Mutation[] = [
     "a search forgets the rate that it found": ["highestRate: found.rate ?? 0", "highestRate: 0"],
     "the verdict does not set the exit code": ["decision = presentation.decision;", ""],
   }),
+  ...listMutations("cli/bench/faults.ts", verdicts, {
+    "a run with missing writes passes": ["return writes.missing === 0 && events", "return events"],
+    "a run with a failed fault passes": [" && events.every(({ problem }) => problem === null);", ";"],
+  }),
   ...listMutations("cli/bench/run_compare.ts", verdicts, {
     "bench compare ignores --fail-if-slower": ["slowerMax: flags.failIfSlower", "slowerMax: undefined"],
   }),

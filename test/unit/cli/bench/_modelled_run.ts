@@ -1,5 +1,6 @@
 /** Runs `zoon bench` from its words to its exit code in virtual time. A model replaces each round of load. */
-import { spyOn } from "bun:test";
+import { jest, spyOn } from "bun:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { Bench } from "../../../../cli/bench/bench.ts";
 import type { BenchTree } from "../../../../cli/bench/bench_tree.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
@@ -34,34 +35,39 @@ export const isServerB = ({ servers }: BenchPlan) => servers[0].port === 2;
 /** @returns Also the plan of each round. */
 export async function runModelled(words: string, model: Model = () => ({})) {
   const plans: BenchPlan[] = [];
-  let nowMs = 0;
   using printed = collectPrinted();
-  using _clock = spyOn(performance, "now").mockImplementation(() => nowMs);
   using _prepare = spyOn(Bench.prototype, "prepare").mockImplementation(function (this: Bench) {
     this.facts = [{ server: this.target.hosts }];
     return Promise.resolve({ path: "/bench" } as BenchTree);
   });
-  using _round = spyOn(round, "runRound").mockImplementation((plan, { signal, onInterval }) => {
-    const behaviour = model(plan, plans.length);
-    plans.push(plan);
-    const outcome = new Outcome(plan);
-    nowMs += plan.warmUpMs;
-    for (let fromMs = 0; fromMs < plan.durationMs; fromMs += tickMs) {
-      const toMs = Math.min(fromMs + tickMs, plan.durationMs);
-      nowMs += toMs - fromMs;
-      onInterval(outcome.add([countTick(plan, behaviour, toMs - fromMs).drainTick(toMs)]));
-    }
-    outcome.ends = [{ ...end, measuredMs: plan.durationMs, ...behaviour.end }];
-    if (behaviour.isInterrupted) process.listeners("SIGINT").at(-1)!("SIGINT");
-    outcome.isStopped = signal.aborted;
-    return Promise.resolve(outcome);
-  });
+  using _round = spyOn(round, "runRound").mockImplementation(
+    async (plan, { signal, onStart, onInterval }) => {
+      const behaviour = model(plan, plans.length);
+      plans.push(plan);
+      const outcome = new Outcome(plan);
+      onStart?.();
+      jest.advanceTimersByTime(plan.warmUpMs);
+      for (let fromMs = 0; fromMs < plan.durationMs; fromMs += tickMs) {
+        const toMs = Math.min(fromMs + tickMs, plan.durationMs);
+        jest.advanceTimersByTime(toMs - fromMs);
+        // A fault that is due begins or ends now.
+        if (plan.keepsLedger) await nextTurn();
+        onInterval(outcome.add([countTick(plan, behaviour, toMs - fromMs).drainTick(toMs)]));
+      }
+      outcome.ends = [{ ...end, measuredMs: plan.durationMs, ...behaviour.end }];
+      if (behaviour.isInterrupted) process.listeners("SIGINT").at(-1)!("SIGINT");
+      outcome.isStopped = signal.aborted;
+      return outcome;
+    },
+  );
+  jest.useFakeTimers();
   try {
     // As in the whole program, the flags after `check` and `compare` are theirs.
     await defineBenchCommand().enablePositionalOptions().parseAsync(words.split(" "), { from: "user" });
     const { out, err } = printed;
     return { code: process.exitCode, out, err, plans, last: out.trimEnd().split("\n").at(-1) };
   } finally {
+    jest.useRealTimers();
     process.exitCode = 0;
   }
 }

@@ -1,6 +1,10 @@
 /** Each question of `zoon bench` gets each of its verdicts and exit codes, from servers of known speed. */
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { writeFileSync } from "node:fs";
+import * as writes from "../../../../cli/bench/missing_writes.ts";
+import type { Report } from "../../../../cli/bench/report/report.ts";
+import * as target from "../../../../cli/lib/kit/connect/target.ts";
+import * as control from "../../../../cli/lib/servers/control_client.ts";
 import { makeTempPath } from "../../../kit/temporary.ts";
 import { type Behaviour, isServerB, type Model, runModelled, serverA, serverB } from "./_modelled_run.ts";
 
@@ -166,4 +170,56 @@ describe("bench check", () => {
       ]);
     },
   );
+});
+
+describe("a run with faults", () => {
+  interface Trouble {
+    readonly missing?: number | null;
+    /** The command that the launcher refuses. */
+    readonly refused?: string;
+    readonly behaviour?: Behaviour;
+  }
+
+  /** Node 2 of three leads. @returns Also the commands that the launcher got. */
+  async function runWithFaults(words: string, { missing = 0, refused, behaviour }: Trouble = {}) {
+    const nodes = [1, 2, 3].map((id) => ({ id, state: id === 2 ? "leader" : "follower" }));
+    const commands: string[] = [];
+    const answer = (request: { command: string; nodes?: readonly string[] }) => {
+      if (request.command === "status") return { kind: "status", nodes };
+      commands.push(`${request.command} ${request.nodes}`);
+      return { kind: "results", results: [{ done: request.command !== refused, message: "refused" }] };
+    };
+    using _launcher = spyOn(control, "askLauncher")
+      .mockImplementation((_, request) => Promise.resolve(answer(request) as never));
+    using _target = spyOn(target, "chooseTarget").mockResolvedValue({
+      servers: serverA,
+      ensemble: "/ensemble",
+    });
+    using _writes = spyOn(writes, "findMissingWrites")
+      .mockResolvedValue({ acknowledged: 9, unknown: 0, missing, servers: [{ server: serverA, missing }] });
+    return { ...await runModelled(`--duration 2s ${words}`, () => behaviour ?? {}), commands };
+  }
+
+  test("--kill-leader kills the leader half way through, starts it again, and passes", async () => {
+    const { code, out, commands } = await runWithFaults("--kill-leader --json");
+    const { failover, faults }: Report = JSON.parse(out);
+    expect([code, commands]).toEqual([0, ["kill 2", "start 2"]]);
+    expect(faults!.events).toMatchObject([{ node: 2, state: "leader", problem: null }]);
+    expect(failover!.killedAtMs).toBeWithin(1000, 1201);
+  });
+
+  const goal = "--rate 1k --goal max<20s";
+
+  test.each<[string, string, Trouble, number, string]>([
+    ["writes are missing", "", { missing: 3 }, 1, "FAIL  Acknowledged writes are missing"],
+    ["no server tells its writes", "", { missing: null }, 1, "FAIL  Acknowledged writes may be missing"],
+    ["the fault is refused", "", { refused: "pause" }, 1, "FAIL  A fault did not go as planned"],
+    ["the fault is not undone", "", { refused: "resume" }, 1, "FAIL  A fault did not go as planned"],
+    ["only connections are lost", goal, { behaviour: { end: { lostConnections: 2 } } }, 0, "PASS"],
+    ["a session is lost", goal, { behaviour: { end: { lostSessions: 1 } } }, 1, "FAIL"],
+    ["the goal is met, but writes are missing", goal, { missing: 3 }, 1, "FAIL"],
+  ])("has its verdict if %s", async (_, words, trouble, code, last) => {
+    expect(await runWithFaults(`--fault pause:follower@500ms+500ms ${words}`.trim(), trouble))
+      .toMatchObject({ code, last });
+  });
 });
