@@ -40,7 +40,7 @@ describe.skipIf(process.platform === "win32")("WorkerProcesses", () => {
     /** Waits until this number has started in all. */
     const pids = (started: number) =>
       until(`${started} processes`, () => {
-        const lines = existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : [];
+        const lines = existsSync(file) ? readFileSync(file, "utf8").split("\n").slice(0, -1) : [];
         return lines.length >= started ? lines.map((line) => line.split(" ").map(Number)) : undefined;
       });
     return { processes, pids, logger };
