@@ -33,7 +33,7 @@ start() {
   echo "set -p /config/colour blue" | ~/.local/bin/zoon shell
   ~/.local/bin/zoon status -s localhost:2181,localhost:2182,localhost:2183
 
-  npm pack --silent
+  npm pack --silent --ignore-scripts=false
   npm install --prefix ../my-app ./zoon-*.tgz
   awk '/^```/ { isCode = $0 == "```ts"; next } isCode' README.md >../my-app/main.mjs
   node ../my-app/main.mjs
