@@ -14,6 +14,14 @@ export const io: readonly Mutation[] = [
     noticedBy: ["test/unit/io/bun_socket_test.ts#keeps the stream whole"],
   },
   {
+    bug:
+      "a connection whose FIN waits behind replies is closed without a reset, so they arrive after the lease",
+    file: "src/io/network/bun_socket.ts",
+    from: "this.#wasDeliveredAtFin = isAllAcknowledged(this.#raw);",
+    to: "this.#wasDeliveredAtFin = true;",
+    noticedBy: ["test/unit/io/bun_socket_test.ts#resets only if bytes are undelivered"],
+  },
+  {
     bug: "the fsync of a directory does nothing",
     file: disk,
     from: "        fsyncSync(descriptor);\n",
