@@ -270,6 +270,8 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly examples: readonly string[];
   /** False if the command works without a server, or connects by itself. */
   readonly needsSession: boolean;
+  /** True if the call works in a session that has lost its connection, and so does not wait for a server. */
+  worksDisconnected?(call: Call<F>): boolean;
   /** True if the line has a secret. It is kept out of the history file, and masked elsewhere. */
   readonly secret?: boolean;
   /** True if the command has no flags: all its words are operands. */

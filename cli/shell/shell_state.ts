@@ -136,7 +136,8 @@ export class ShellState implements Shell {
   run(command: ShellCommand, call: Call): Promise<Answer | null> {
     return this.perform(async () => {
       const loaded = await this.withInput(command, call);
-      if (command.needsSession) await this.connect();
+      const isLocal = this.#client?.plain.state === "disconnected" && command.worksDisconnected?.(call);
+      if (command.needsSession && !isLocal) await this.connect();
       return await this.send(command, loaded);
     });
   }

@@ -60,6 +60,7 @@ export const removeWatchesCommand = defineCommand({
   },
   operands: [{ name: "path", kind: "path" }],
   examples: ["removewatches /a", "removewatches /a -d"],
+  worksDisconnected: ({ flags }) => flags.local,
   check({ flags: { children, data, persistent, recursive, any } }) {
     if ([children, data, persistent, recursive, any].filter(Boolean).length > 1) {
       throw wrongUsage("only one of -c, -d, -a, -p and -r can be given");

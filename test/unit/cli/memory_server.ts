@@ -29,8 +29,9 @@ export class MemoryServer extends HubBench {
   /** True if it refuses new connections. */
   isDown = false;
 
-  constructor() {
-    super(["maxClientCnxns=0"]);
+  /** @param settings Lines of zoo.cfg. */
+  constructor(settings: readonly string[] = []) {
+    super(["maxClientCnxns=0", ...settings]);
   }
 
   async connect({ logins = [], chroot = "", onRequest }: MemoryClientOptions = {}): Promise<ZooKeeper> {

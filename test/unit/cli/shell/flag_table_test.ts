@@ -1,0 +1,334 @@
+/** Each flag of a shell command has a row that fails if the flag is ignored, in each branch that reads it. */
+import { describe, expect, test } from "bun:test";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
+import { runAll } from "../../../../cli/shell/script/run_script.ts";
+import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
+import type { ZooKeeper } from "../../../../mod.ts";
+import { OpCode } from "../../../../src/protocol/op_code.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
+import { toPattern } from "../../../kit/text_pattern.ts";
+import { type MemoryClientOptions, MemoryServer } from "../memory_server.ts";
+import { shellOn } from "./shell_on.ts";
+
+/**
+ * The lines of a script, with `; ` between them; the exit code of the first that fails; and stdout and
+ * stderr, with ` | ` between their lines. `DIR` is a directory with a few files.
+ */
+type Row = readonly [script: string, exitCode: number, printed: string];
+
+const files = makeTempDir();
+writeFileSync(join(files, "text"), "from a file");
+writeFileSync(join(files, "base64"), "aGk=");
+mkdirSync(join(files, "tree"));
+writeFileSync(join(files, "tree/b"), "new");
+
+async function openShell(options?: MemoryClientOptions) {
+  const server = new MemoryServer(["extendedTypesEnabled=true"]);
+  const other = await server.connect();
+  await other.multi().create("/a", "zero").setData("/a", "one").create("/a/b", "bee").create("/a/c", "c")
+    .create("/a/c/d", "").commit();
+  const client = await server.connect({ logins: ["bob:secret"], ...options });
+  let printed = "";
+  const print = (text: string | Uint8Array) => void (printed += Buffer.from(text).toString());
+  const output = { isLost: false, problem: null, print, warn: print, keepUp() {} };
+  const read = () =>
+    printed.split("\n").filter((line) => !/^(Failed at|\d+ of \d+ lines? failed|$)/.test(line)).join(" | ");
+  return { ...shellOn(client, { output }), server, client, other, read };
+}
+
+type Opened = Awaited<ReturnType<typeof openShell>>;
+
+async function runEach(lines: readonly string[], run: (line: string) => Promise<number>): Promise<number> {
+  let exitCode = 0;
+  for (const line of lines) exitCode = await run(line).then((code) => exitCode || code);
+  return exitCode;
+}
+
+const ways = {
+  "line by line": (lines, { run }) => runEach(lines, run),
+  "-k": (lines, { interpreter }) => runAll(interpreter, lines),
+  "--pipeline"(lines, { interpreter, shell }) {
+    shell.parentsAhead = new ParentsAhead();
+    return runAll(interpreter, lines);
+  },
+  "zkCli.sh"(lines, { shell }) {
+    const zkCli = new ZkCli(shell, false);
+    return runEach(lines, async (text) => (await zkCli.runLine({ number: 1, text })).exitCode);
+  },
+} satisfies Record<string, (lines: readonly string[], opened: Opened) => Promise<number>>;
+
+function testRows(names: readonly (keyof typeof ways)[], rows: readonly Row[]): void {
+  for (const way of names) {
+    for (const [script, exitCode, printed] of rows) {
+      test(`${way}: ${script}`, async () => {
+        const directory = script.includes("DIR") ? makeTempDir() : "";
+        if (directory !== "") cpSync(files, directory, { recursive: true });
+        const opened = await openShell();
+        const code = await ways[way](
+          script.replaceAll("DIR", directory.replaceAll("\\", "/")).split("; "),
+          opened,
+        );
+        expect([code, opened.read()]).toEqual([exitCode, expect.stringMatching(toPattern(printed))]);
+      });
+    }
+  }
+}
+
+const badVersion = "version No is not valid : /a";
+const event = (type: string, path: string) =>
+  `WATCHER:: | WatchedEvent state:SyncConnected type:${type} path:${path} zxid: ?`.replace("?", "…");
+
+describe("writes, whose lines may be sent before the earlier ones are answered", () => {
+  testRows(["line by line", "-k", "--pipeline"], [
+    ["set -v 0 /a x; get /a", 1, `${badVersion}…one`],
+    ["set -s -v 1 /a x; get /a", 0, "cZxid…dataVersion = 2…x"],
+    ["set -b /a aGk=; get /a", 0, "hi"],
+    ["set -f DIR/text /a; get /a", 0, "from a file"],
+    ["set -p /x/y z; get /x/y", 0, "z"],
+    ["set -p /a z; get /a", 0, "z"],
+    ["set --if-different /a two; get /a", 0, "two"],
+    ["set --if-different /a one; set -v 1 /a two; get /a", 0, "two"],
+    ["create -p /x/y z; get /x/y", 0, "Created /x/y | z"],
+    ["create -p -s -e /x/n; find -e /", 0, "Created /x/n0000000000 | /x/n0000000000"],
+    ["create -p /x/y; delete /x/y; delete /x; create -p /x/z; ls /x", 0, "Created /x/y | Created /x/z | [z]"],
+    ["create --if-missing /a two; get /a", 0, "one"],
+    ["delete -v 1 /a/b; get /a/b", 1, `${badVersion}/b…bee`],
+    ["delete --if-exists /x", 0, ""],
+    ["setAcl -v 1 /a world:anyone:r; getAcl /a", 1, `${badVersion}…: cdrwa`],
+    ["setAcl -R /a world:anyone:ra; getAcl /a/c/d", 0, "'world,'anyone | : ra"],
+  ]);
+  // Only a line that waits for the earlier ones can say which version it has met.
+  testRows(["-k"], [
+    ["set -v 0 /a x; set /a y", 1, `${badVersion} | …version 1…`],
+    ["delete -v 1 /a/b; set /a/b y", 1, `${badVersion}/b | …version 0…`],
+    ["setAcl -v 1 /a world:anyone:r; setAcl /a world:anyone:r", 1, `${badVersion} | …version 0…`],
+  ]);
+});
+
+describe("between begin and commit", () => {
+  testRows(["line by line"], [
+    ["begin; set -v 0 /a x; commit; get /a", 1, `…${badVersion}…one`],
+    ["begin; set -s -b -v 1 /a aGk=; commit; get /a", 0, "cZxid…dataVersion = 2…hi"],
+    [
+      "begin; set -f DIR/text /a; create -f DIR/text /x; commit; get /a; get /x",
+      0,
+      "Created /x | from a file | from a file",
+    ],
+    ["begin; delete -v 1 /a/b; commit; get /a/b", 1, `…${badVersion}/b…bee`],
+    ["begin; create -s -e /x; commit; find -e /", 0, "Created /x0000000001 | /x0000000001"],
+    ["begin; create -c /a/e; create -t 1h /a/f; commit; ls -l /a", 0, "…container…ttl…"],
+    ["begin; import -f --delete /a DIR/tree/; commit; ls /a", 0, "… | [b]"],
+    ["begin; import /a DIR/tree/; commit; get /a/b", 1, "…already exists…bee"],
+    ["begin; import -f --plan 0123456789ab /a DIR/tree/; commit; get /a/b", 1, "…0123456789ab…bee"],
+    ...[
+      "set --parents /a x",
+      "set --if-different /a x",
+      "create --parents /x",
+      "create --if-missing /x",
+      "delete --if-exists /x",
+      "import --dry-run /x DIR/text",
+      "import --acls -f /x DIR/text",
+    ].map((line): Row => [`begin; ${line}`, 2, `${line.split(" ", 2).join(" ")} takes several requests…`]),
+  ]);
+});
+
+describe("flags that do not go together", () => {
+  testRows(
+    ["line by line"],
+    [
+      ["create -c -e /x", "-c cannot be combined with -s or -e"],
+      ["create -c -s /x", "-c cannot be combined with -s or -e"],
+      ["create -t 1s -e /x", "TTLs cannot be used with Ephemeral znodes"],
+      ["create -t 1s -c /x", "TTLs cannot be used with Container znodes"],
+      ["create -t 0 /x", "ttl must be positive"],
+      ["create -t 9999999999999 /x", "ttl must be positive"],
+      ["create -s --if-missing /x", "--if-missing cannot be combined with -s"],
+      ["set -p -v 1 /a x", "-p cannot be combined with -v"],
+      ["set -f DIR/text /a x", "-f"],
+      ["ls -l -R /a", "-l cannot be combined with -R"],
+      ["wait --gone --change --timeout 1ms /a", "--gone and --change cannot be combined"],
+      ["wait --gone --data x --timeout 1ms /a", "--gone and --change cannot be combined"],
+      ["wait --change --children 1 --timeout 1ms /a", "--gone and --change cannot be combined"],
+      ["removewatches -c -d /a", "only one of -c, -d, -a, -p and -r"],
+      ["removewatches -p -r /a", "only one of -c, -d, -a, -p and -r"],
+      ["removewatches -a -d /a", "only one of -c, -d, -a, -p and -r"],
+      ["setquota -n 1 -B 1 /a", "exactly one of -n, -b, -N and -B"],
+      ["delquota -b -N /a", "only one of -n, -b, -N and -B"],
+      ["export --delete /a DIR/out", "--delete applies only when exporting to a directory"],
+      ["export --dry-run /a DIR/out", "--dry-run applies only when exporting to a directory"],
+      ["export --plan 0123456789ab /a DIR/out", "--plan applies only when exporting to a directory"],
+      ["import --if-different /x DIR/tree/", "--if-different needs -f"],
+      ["import --delete /x DIR/tree/", "--delete needs -f"],
+      ["import --acls /x DIR/tree/", "--acls needs -f"],
+      ["import -f --acls --no-acls /x DIR/tree/", "--acls and --no-acls cannot be combined"],
+      ["import -f --acls /x DIR/tree/", "--acls needs JSON"],
+      ["import --exit-code /x DIR/tree/", "--exit-code needs --dry-run"],
+      ["import --show-data /x DIR/tree/", "--show-data needs --dry-run"],
+      ["import -f --delete /zookeeper DIR/tree/", "/zookeeper belongs to the servers"],
+      ["reconfig -v x -remove 1", "-v must be followed by a long"],
+      ["reconfig -file DIR/text -remove 1", "Can't use -file or -members together with -add or -remove"],
+      ["reconfig -members x -add x", "Can't use -file or -members together with -add or -remove"],
+      ["reconfig -members x -file DIR/text", "Can't use -file and -members together"],
+      ["ensemble kill 1 --delay 1s --data-dir DIR", "--delay applies only to ensemble slow"],
+    ].map(([line, problem]) => [line, 2, `…${problem}…`]),
+  );
+});
+
+describe("znodes", () => {
+  testRows(["line by line"], [
+    ["create -c /a/e; create -t 1h /a/f; create -e /a/g; ls -l /a", 0, "…container…ttl…ephemeral…"],
+    ["create -s /a/", 0, "Created /a/0000000002"],
+    ["create -b -f DIR/base64 /x; get /x", 0, "Created /x | hi"],
+    ["create -f DIR/text /x wrong", 1, "Acl is not valid : /x | wrong…"],
+    ["create --if-missing --json /x", 0, '{"path":"/x","created":true,…'],
+    ["create --if-missing --json /a", 0, '{"path":"/a","created":false,…'],
+    ["set --if-different --json /a one", 0, '{"path":"/a","changed":false,…'],
+    ["set --if-different -v 0 /a one", 1, `${badVersion}…`],
+    ["set --if-different -s /a one", 0, "cZxid…dataVersion = 1…"],
+    ["set --if-different -p /x/y z; get /x/y", 0, "z"],
+    ["delete --if-exists --json /x", 0, '{"path":"/x","deleted":false}'],
+    ["deleteall -n /a/c; ls /a", 0, "Dry run on zk1:2181… | /a/c | /a/c/d | [b, c]"],
+    ["deleteall -n --json /a/c", 0, '…{"path":"/a/c","deleted":2,"dryRun":true}'],
+    ["deleteall --if-exists /x /a/c; ls /a", 0, "[b]"],
+    ["get -s /a", 0, "one | cZxid…"],
+    ["get -b /a", 0, "b25l"],
+    ["get -x /a", 0, "… 6f 6e 65 …"],
+    ['set /a "\\x01"; get --raw /a; get /a/b', 0, "\x01bee"],
+    ["ls -s /a", 0, "[b, c] | cZxid…"],
+    ["ls -1 /a", 0, "b | c"],
+    ["ls -R /a", 0, "/a | /a/b | /a/c | /a/c/d"],
+    ["ls -l --json /a", 0, '{"path":"/a","children":["b","c"],"…"dataLength":3…"stat"…'],
+    ["tree -L 1 /a", 0, "/a | ├── b | └── c | 3 znodes"],
+    ["du -L 2 /a", 0, "7\t4\t/a | 3\t1\t/a/b | 1\t2\t/a/c | 0\t1\t/a/c/d"],
+    ["du -z -n 1 /a", 0, "7\t4\t/a | 1\t2\t/a/c"],
+    ["find -n b /a", 0, "/a/b"],
+    ["find -d ee /a", 0, "/a/b"],
+    ["create -e /a/e bee; find -e -d ee /a", 0, "Created /a/e | /a/e"],
+    ["find --with-data /a/b", 0, "/a/b\tbee"],
+    ["find --with-data --json /a/b", 0, '…"znodes":[{"path":"/a/b","data":"bee"…'],
+    ["expect -b /a b25l", 0, ""],
+    ["expect -f DIR/text /a", 1, '/a has "one", not (protected: 11 bytes)'],
+    ["getAcl -s /a", 0, "'world,'anyone | : cdrwa | cZxid…"],
+    ["setAcl -s -v 0 /a world:anyone:r", 0, "cZxid…aclVersion = 1…"],
+    ["setAcl -R -v 1 /a/c world:anyone:r", 1, "…2 of 2 ACLs were not set"],
+    ...[["n", "count=7,bytes=-1=;byteHardLimit=-1;countHardLimit=-1"], ["b", "bytes=7"], [
+      "N",
+      "countHardLimit=7",
+    ], ["B", "byteHardLimit=7"]]
+      .flatMap(([flag, limit]): Row[] => [
+        [`setquota -${flag} 7 /a; listquota /a`, 0, `…Output quota for /a …${limit}… | Output stat…`],
+        [
+          `setquota -${flag} 7 /a; delquota -${flag} /a; listquota /a`,
+          0,
+          "…Output quota for /a count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=-1 | …",
+        ],
+      ]),
+  ]);
+});
+
+describe("export and import", () => {
+  const closed = "export /a DIR/a.json; setAcl /a/b auth::cdrwa";
+  testRows(["line by line"], [
+    ["export --delete --dry-run /a/c DIR/tree/; import /x DIR/tree/; ls /x", 0, "Dry run on zk1:2181… | [b]"],
+    ["export /a/c DIR/tree/; import /x DIR/tree/; ls /x", 1, "…Nothing was written… | [b]"],
+    ["export --delete /a/c DIR/tree/; import /x DIR/tree/; ls /x", 0, "… | [d]"],
+    ["export --plan 0123456789ab /a/c DIR/new/", 1, "…0123456789ab…"],
+    ["import -f /a DIR/tree/; get /a/b; ls /a", 0, "… | new | [b, c]"],
+    ["import -f --delete --json /a DIR/tree/; ls /a", 0, '…"deleted":2,… | [b]'],
+    ["import -f --dry-run /a DIR/tree/; get /a/b", 0, "Dry run on zk1:2181… | bee"],
+    ["import -f --dry-run --exit-code /a DIR/tree/", 1, "… | /a differs from the source"],
+    ["import --dry-run --exit-code /a DIR/tree/", 3, "…/a already exists…"],
+    ["import -f --plan 0123456789ab /a DIR/tree/; get /a/b", 1, "…0123456789ab… | bee"],
+    ["export /a DIR/a.json; import -f --if-different /a DIR/a.json; set -v 0 /a/b x", 0, "…"],
+    ["export /a DIR/a.json; import -f /a DIR/a.json; set -v 1 /a/b x", 0, "…"],
+    [`${closed}; import -f --acls /a DIR/a.json; getAcl /a/b`, 0, "…'world,'anyone | : cdrwa"],
+    [`${closed}; import -f --dry-run --exit-code /a DIR/a.json`, 1, "…/a differs from the source"],
+    [`${closed}; import -f --no-acls --dry-run --exit-code /a DIR/a.json`, 0, "…"],
+    [`${closed}; import -f --dry-run --show-data /a DIR/tree/`, 0, "…-bee…"],
+  ]);
+});
+
+describe("watches", () => {
+  const allKinds = "get -w /a; ls -w /a; addWatch -m PERSISTENT /a; addWatch -m PERSISTENT_RECURSIVE /a";
+  testRows(["line by line"], [
+    ["get -w /a; set /a x", 0, `one | ${event("NodeDataChanged", "/a")}`],
+    ["stat -w /a; set /a x", 0, `cZxid… | ${event("NodeDataChanged", "/a")}`],
+    ["ls -w /a; delete /a/b", 0, `[b, c] | ${event("NodeChildrenChanged", "/a")}`],
+    ["ls -l -w /a; delete /a/b", 0, `… | ${event("NodeChildrenChanged", "/a")}`],
+    ["ls -R -w /a; delete /a/c/d", 0, `…type:NodeChildrenChanged path:/a/c …`],
+    ["addWatch -m PERSISTENT /a; set /a/b x; get /a/b", 0, "x"],
+    ...Object.entries({ c: "children", d: "data", p: "persistent", r: "persistentRecursive", a: "any" })
+      .map((
+        [flag, type],
+      ): Row => [`${allKinds}; removewatches -${flag} --json /a`, 0, `…"type":"${type}"}…`]),
+  ]);
+
+  test("removewatches -l removes a watch while no server can be reached", async () => {
+    const { server, client, shell, run, read } = await openShell({
+      onRequest: (opCode) => opCode === OpCode.sync ? "lose request" : "pass",
+    });
+    await run("get -w /a");
+    server.isDown = true;
+    await client.sync("/").catch(() => {});
+    Object.assign(shell.session, { ready: null, client: () => Promise.reject(new Error("No server")) });
+    expect([await run("removewatches -l /a"), read()]).toEqual([
+      0,
+      expect.stringContaining("DataWatchRemoved"),
+    ]);
+    expect(await run("removewatches /a")).toBe(1);
+  });
+});
+
+describe("as Apache's shell", () => {
+  testRows(["zkCli.sh"], [
+    ["get -s /a", 0, "one | cZxid…"],
+    ["get -b /a; get -x /a", 0, "b25l | … 6f 6e 65 …"],
+    ["get --raw /a; get /a/b", 0, "onebee"],
+    ["set -v 0 /a x", 1, badVersion],
+    ["set -b /a aGk=; get /a", 0, "hi"],
+    ["create -s -e /a/; find -e /a", 0, "Created /a/0000000002 | /a/0000000002"],
+    ["delete -v 1 /a/b", 1, `${badVersion}/b`],
+    ["setAcl /a/b world:anyone:c; ls -R /a", 1, "/a | /a/b | /a/c | Insufficient permission : /a/b"],
+    ["ls -R -w /a; delete /a/c/d", 0, `…type:NodeChildrenChanged path:/a/c …`],
+    ["setAcl -R -v 1 /a/b world:anyone:r", 0, "KeeperErrorCode = BadVersion for /a/b"],
+  ]);
+});
+
+describe("wait", () => {
+  testRows(["line by line"], [
+    ["wait --gone --timeout 1ms /a", 1, "Timed out: /a still exists after 1 ms"],
+    ["wait --change --timeout 1ms /a", 1, "Timed out: /a did not change after 1 ms"],
+    ["wait --data two --timeout 1ms /a", 1, 'Timed out: /a has "one", not "two" after 1 ms'],
+    ["wait --children 3 --timeout 1ms /a", 1, "Timed out: /a has 2 children, not 3 after 1 ms"],
+    ["wait --children 0 --timeout 1ms /a", 1, "Timed out: /a has 2 children, not 0 after 1 ms"],
+    ["wait --children 0 --timeout 1ms /x", 0, ""],
+    ["wait --children 0 --data x --timeout 1ms /x", 1, "Timed out: /x does not exist after 1 ms"],
+  ]);
+
+  /** A line, and what another client does. Only the last step ends the wait. */
+  const rows: [string, ...((zk: ZooKeeper) => Promise<unknown>)[]][] = [
+    ["wait --change /a", (zk) => zk.create("/a/e")],
+    ["wait --change /x", (zk) => zk.multi().create("/x").delete("/x").commit()],
+    ["wait --gone /a/b", (zk) => zk.multi().delete("/a/b").create("/a/b").commit()],
+    ["wait --data two /x", (zk) => zk.create("/x", "one"), (zk) => zk.setData("/x", "two")],
+    ["wait --children 1 /x", (zk) => zk.create("/x"), (zk) => zk.create("/x/y")],
+  ];
+  for (const [line, ...steps] of rows) {
+    test(`${line} ends when its condition is met, and no sooner`, async () => {
+      const { run, other } = await openShell();
+      let exitCode: number | undefined;
+      void run(line).then((code) => exitCode = code);
+      const seen = [];
+      for (const step of [() => {}, ...steps]) {
+        await step(other);
+        // Nothing here waits for a timer, so a number of turns is enough on any machine.
+        for (let turn = 0; turn < 100; turn++) await nextTurn();
+        seen.push(exitCode);
+      }
+      expect(seen).toEqual([...steps.map(() => undefined), 0]);
+    });
+  }
+});
