@@ -7,9 +7,10 @@ import { root } from "../../packaging/repository.ts";
 import { Chance } from "../kit/chance.ts";
 import { scenarios } from "../simulation/scenarios/all_scenarios.ts";
 import { mutations } from "./all_mutations.ts";
-import { keepChanged, keepUnnoticed, listMutants } from "./mechanical.ts";
+import { keepChanged, keepUnnoticed, kinds, listMutants, type Mutant } from "./mechanical.ts";
 import { mutated, type Mutation } from "./mutation.ts";
-import { seedOptions, SourceCopy, testMsMax } from "./source_copy.ts";
+import { seedOptions, SourceCopy } from "./source_copy.ts";
+import { SwitchedCopy } from "./switched_copy.ts";
 
 const help = `Usage: npm run test:mutations -- [OPTIONS] [WORD…]
 
@@ -23,8 +24,9 @@ each, and after how long. Fails if nothing notices one, or if one does not apply
   --jobs J        changes at once (default: 1)
   --check         only check that every change applies; takes no time
 
-Mechanical mutants instead, in which a condition is negated or a statement is dropped:
+Mechanical mutants instead, in which a condition is negated, a statement is dropped or a flag is ignored (Linux):
 
+  --kind KIND     those of this kind: ${kinds.join(", ")}; may be repeated
   --since COMMIT  those of the lines that differ from this commit
   --again FILE    those that nothing noticed, by this output of an earlier run
   --draw N        N random ones: of all, or of those that the other options choose
@@ -40,6 +42,7 @@ const { values, positionals } = parseArgs({
     seeds: { type: "string", default: "200" },
     jobs: { type: "string", default: "1" },
     check: { type: "boolean", default: false },
+    kind: { type: "string", multiple: true },
     since: { type: "string" },
     again: { type: "string" },
     draw: { type: "string" },
@@ -52,20 +55,36 @@ if (values.help || [values.seeds, values.jobs, values.draw ?? 1].some((text) => 
   process.exit(values.help ? 0 : 2);
 }
 
-const isMechanical = [values.since, values.again, values.draw].some((value) => value !== undefined);
-/** How long each test may take with a mechanical mutant. */
-const timeouts = new Map<string, number>();
+const isMechanical = [values.kind, values.since, values.again, values.draw].some((value) =>
+  value !== undefined
+);
 
 try {
-  process.exit(await main());
+  process.exit(await (isMechanical ? tryMutants() : tryMutations()));
 } catch (error) {
   console.error((error as Error).message);
   process.exit(2);
 }
 
-async function main(): Promise<number> {
-  const chosen = (isMechanical ? chooseMutants() : chooseMutations())
-    .map((mutation) => ({ ...mutation, noticedBy: values.by ?? mutation.noticedBy }));
+/** Runs a test with a change. @returns Its failure; null if it passes; undefined if it need not run. */
+type Trial<T> = (change: T, test: string) => Promise<string | null | undefined>;
+
+function tryMutations(): Promise<number> {
+  return tryAll(chooseMutations(), () => {
+    const copy = new SourceCopy(Number(values.seeds));
+    return (mutation, test) => copy.runTest(test, mutation);
+  });
+}
+
+async function tryMutants(): Promise<number> {
+  const all = await listMutants(root);
+  return await tryAll(chooseMutants(all), () => {
+    const copy = new SwitchedCopy(all, Number(values.seeds));
+    return (mutant, test) => copy.tryMutant(mutant, test);
+  });
+}
+
+async function tryAll<T extends Mutation | Mutant>(chosen: T[], startJob: () => Trial<T>): Promise<number> {
   const stale = chosen.flatMap((mutation) => problemOf(mutation) ?? []);
   for (const problem of stale) console.error(`${problem}\n`);
   if (stale.length > 0 || chosen.length === 0) {
@@ -81,9 +100,9 @@ async function main(): Promise<number> {
   const waiting = [...chosen];
   let unnoticed = 0;
   await Promise.all(Array.from({ length: Number(values.jobs) }, async () => {
-    const copy = new SourceCopy(Number(values.seeds));
+    const trial = startJob();
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      if (!await isNoticed(next, copy)) unnoticed++;
+      if (!await isNoticed(next, trial)) unnoticed++;
     }
   }));
   console.log(`${chosen.length - unnoticed} passed, ${unnoticed} failed`);
@@ -100,8 +119,8 @@ function chooseMutations(): Mutation[] {
   );
 }
 
-function chooseMutants(): Mutation[] {
-  let mutants = listMutants(root).filter(({ bug }) => hasWord(bug));
+function chooseMutants(all: readonly Mutant[]): Mutant[] {
+  let mutants = all.filter(({ bug, kind }) => hasWord(bug) && (values.kind?.includes(kind) ?? true));
   if (values.since !== undefined) mutants = keepChanged(mutants, root, values.since);
   if (values.again !== undefined) mutants = keepUnnoticed(mutants, readFileSync(values.again, "utf8"));
   if (values.draw === undefined) return mutants;
@@ -109,10 +128,10 @@ function chooseMutants(): Mutation[] {
   return mutants.filter((mutant) => drawn.has(mutant));
 }
 
-function problemOf(mutation: Mutation): string | null {
+function problemOf(mutation: Mutation | Mutant): string | null {
   try {
-    mutated(readFileSync(join(root, mutation.file), "utf8"), mutation);
-    const missing = mutation.noticedBy.find((name) => !exists(name));
+    if ("from" in mutation) mutated(readFileSync(join(root, mutation.file), "utf8"), mutation);
+    const missing = (values.by ?? mutation.noticedBy).find((name) => !exists(name));
     return missing === undefined ? null : `"${mutation.bug}" names a test that does not exist: ${missing}`;
   } catch (error) {
     return (error as Error).message;
@@ -129,46 +148,21 @@ function exists(test: string): boolean {
   return existsSync(path) && (title === undefined || new RegExp(title).test(readFileSync(path, "utf8")));
 }
 
-async function isNoticed(mutation: Mutation, copy: SourceCopy): Promise<boolean> {
-  const lines: string[] = [];
+async function isNoticed<T extends Mutation | Mutant>(change: T, trial: Trial<T>): Promise<boolean> {
+  const tests = values.by ?? change.noticedBy;
+  let lines = "";
   let notices = 0;
-  for (const name of mutation.noticedBy) {
+  for (const name of tests) {
     const beganMs = performance.now();
-    const how = isMechanical ? await tryMutant(mutation, name, copy) : await copy.runTest(name, mutation);
+    const how = await trial(change, name);
+    if (how === undefined) continue;
     if (how !== null) notices++;
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(1);
-    lines.push(`  ${how === null ? "not by" : "by"} ${name} (${seconds} s)${how ? `: ${how}` : ""}`);
+    lines += `\n  ${how === null ? "not by" : "by"} ${name} (${seconds} s)${
+      how ? `: ${how.slice(0, 160)}` : ""
+    }`;
     if (how !== null && !values.all) break;
   }
-  console.log(`${notices > 0 ? "noticed  " : "UNNOTICED"} ${mutation.bug}\n${lines.join("\n")}`);
-  return values.all ? notices === mutation.noticedBy.length : notices > 0;
-}
-
-/**
- * On a busy machine a test may fail or time out by itself. So it must fail with the mutant, pass without it,
- * and fail with it again.
- *
- * @returns The failure; null if the test does not notice the mutant.
- * @throws {Error} If the test fails before it has ever passed.
- */
-async function tryMutant(mutant: Mutation, name: string, copy: SourceCopy): Promise<string | null> {
-  const failure = timeouts.has(name) ? null : await measureTimeout(name, copy);
-  if (failure !== null) throw new Error(`${name} fails without any change, so fix that first: ${failure}`);
-  if (await copy.runTest(name, mutant, timeouts.get(name)) === null) return null;
-  const ownFailure = await measureTimeout(name, copy);
-  if (ownFailure === null) return await copy.runTest(name, mutant, timeouts.get(name));
-  console.log(`${name} has failed without any change: ${ownFailure}`);
-  return null;
-}
-
-/**
- * Many mutants loop for ever, so a test gets only a few times what it needs with the original sources.
- *
- * @returns Its failure with those sources, or null.
- */
-async function measureTimeout(name: string, copy: SourceCopy): Promise<string | null> {
-  const beganMs = performance.now();
-  const failure = await copy.runTest(name, null);
-  if (failure === null) timeouts.set(name, Math.min(3000 + 3 * (performance.now() - beganMs), testMsMax));
-  return failure;
+  console.log(`${notices > 0 ? "noticed  " : "UNNOTICED"} ${change.bug}${lines || "\n  no test reaches it"}`);
+  return values.all ? notices === tests.length : notices > 0;
 }

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { root } from "../../packaging/repository.ts";
@@ -13,9 +13,6 @@ export const testMsMax = 300_000;
 /** No further seed is started after this time. */
 const seedsMsMax = 120_000;
 
-/** These run the commands from the sources. Their executable is only a server, so any build will do. */
-const testsInOneProcess = ["test/e2e/plan_properties_test.ts"];
-
 /** The kinds of seeds, by their names as tests. */
 export const seedOptions = new Map<string, SeedOptions>([
   ["seeds", {}],
@@ -23,9 +20,16 @@ export const seedOptions = new Map<string, SeedOptions>([
   ["liveness", { isLiveness: true }],
 ]);
 
+export interface RunSettings {
+  readonly timeoutMs?: number;
+  readonly env?: Readonly<Record<string, string>>;
+  /** A command that starts Bun, which it gets as its further arguments. */
+  readonly through?: readonly string[];
+}
+
 /** A copy of the sources, with one mutation at a time. It shares the packages with the original. */
 export class SourceCopy {
-  readonly #directory = makeTempDir();
+  readonly directory = makeTempDir();
   readonly #seedsMax: number;
   #mutation: Mutation | null = null;
   #original: { readonly path: string; readonly source: string } | null = null;
@@ -35,8 +39,8 @@ export class SourceCopy {
   constructor(seedsMax: number) {
     this.#seedsMax = seedsMax;
     const left = new Set([".git", ".cache", "dist", "lib", "node_modules"]);
-    cpSync(root, this.#directory, { recursive: true, filter: (path) => !left.has(relative(root, path)) });
-    symlinkSync(join(root, "node_modules"), join(this.#directory, "node_modules"), "dir");
+    cpSync(root, this.directory, { recursive: true, filter: (path) => !left.has(relative(root, path)) });
+    symlinkSync(join(root, "node_modules"), join(this.directory, "node_modules"), "dir");
     // Tests have process groups of their own, which Ctrl-C does not reach. The clean-up kills them.
     for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));
   }
@@ -48,7 +52,7 @@ export class SourceCopy {
     this.#original = null;
     this.#isBuilt = false;
     if (mutation === null) return;
-    const path = join(this.#directory, mutation.file);
+    const path = join(this.directory, mutation.file);
     this.#original = { path, source: readFileSync(path, "utf8") };
     writeFileSync(path, mutated(this.#original.source, mutation));
   }
@@ -60,13 +64,13 @@ export class SourceCopy {
    * @param mutation Null for the original sources.
    * @returns That failure; null if the test passes.
    */
-  async runTest(name: string, mutation: Mutation | null, timeoutMs = testMsMax): Promise<string | null> {
+  async runTest(name: string, mutation: Mutation | null, settings: RunSettings = {}): Promise<string | null> {
     this.#mutate(mutation);
     const simulator = "test/simulation/main.ts";
     const options = seedOptions.get(name);
     if (options !== undefined) {
       const share = { first: 1, step: 1, count: this.#seedsMax, untilMs: Date.now() + seedsMsMax, options };
-      return await this.#run([simulator, "--worker", JSON.stringify(share)], timeoutMs, (line) => {
+      return await this.#run([simulator, "--worker", JSON.stringify(share)], settings, (line) => {
         if (!line.startsWith("{")) return null;
         const { seed, violation } = JSON.parse(line) as SeedReport;
         return violation === null ? null : `seed ${seed}, ${violation.property}: ${violation.message}`;
@@ -76,43 +80,53 @@ export class SourceCopy {
       const args = name === "operator"
         ? "test/simulation/operator/main.ts --steps 2 --no-small --every 97 --seeds 20".split(" ")
         : [simulator, "--scenario", name];
-      return await this.#run(args, timeoutMs, (line) => /^FAIL (.*)/.exec(line)?.[1] ?? null);
+      return await this.#run(args, settings, (line) => /^FAIL (.*)/.exec(line)?.[1] ?? null);
     }
-    const hasServers = testsInOneProcess.includes(name) && existsSync(join(this.#directory, "dist"));
-    if (name.startsWith("test/e2e/") && !this.#isBuilt && !hasServers) {
-      const failure = await this.#run(["packaging/executable/build.ts"], testMsMax, () => null);
+    const [file, title] = name.split("#");
+    return await this.runFiles([file], ["--bail", ...title ? ["--test-name-pattern", title] : []], settings);
+  }
+
+  /** Runs `bun test`. @returns The title of the first test that fails, or another failure, or null. */
+  async runFiles(paths: readonly string[], flags: string[], settings: RunSettings): Promise<string | null> {
+    if (paths.some((path) => /^test\/(e2e|conformance)\//.test(path)) && !this.#isBuilt) {
+      const failure = await this.#run(["packaging/executable/build.ts"], {}, () => null);
       if (failure !== null) throw new Error(`The executable cannot be built: ${failure}`);
       this.#isBuilt = true;
     }
-    const [file, title] = name.split("#");
-    const only = title === undefined ? [] : ["--test-name-pattern", title];
     return await this.#run(
       // On a busy machine a test may take long, although it notices nothing.
-      ["test", "--bail", "--timeout", "30000", `./${file}`, ...only],
-      timeoutMs,
-      (line) => /^\(fail\) (.*)/.exec(line)?.[1] ?? null,
+      ["test", "--timeout", String(testMsMax), ...flags, ...paths.map((path) => `./${path}`)],
+      settings,
+      (line) => /^\(fail\) (.*?)(?: \[[\d.]+ms\])?$/.exec(line)?.[1] ?? null,
     );
   }
 
   /** Runs Bun until it prints a failure. @returns Its first line; null if the program succeeds. */
   async #run(
     args: string[],
-    timeoutMs: number,
+    { timeoutMs = testMsMax, env, through = [] }: RunSettings,
     findFailure: (line: string) => string | null,
   ): Promise<string | null> {
     const startMs = performance.now();
     // A test that is killed cannot remove its temporary directories.
     const scratch = makeTempDir();
-    const run = startProcess([process.execPath, ...args], {
-      cwd: this.#directory,
-      env: { NO_COLOR: "1", [builtVariable]: "1", TMPDIR: scratch },
+    const run = startProcess([...through, process.execPath, ...args], {
+      cwd: this.directory,
+      env: {
+        NO_COLOR: "1",
+        [builtVariable]: "1",
+        TMPDIR: scratch,
+        HOME: scratch,
+        XDG_STATE_HOME: undefined,
+        ...env,
+      },
       ownGroup: true,
       timeoutMs,
     });
     let failure: string | undefined;
     for (const input of [run.child.stdout!, run.child.stderr!]) {
       createInterface({ input }).on("line", (line) => {
-        failure ??= findFailure(line)?.split("\n")[0].slice(0, 160);
+        failure ??= findFailure(line)?.split("\n")[0];
         if (failure !== undefined) run.signal("SIGKILL");
       });
     }

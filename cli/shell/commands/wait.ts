@@ -43,7 +43,7 @@ const flags = {
   },
 } as const satisfies FlagTable;
 
-type Conditions = FlagValues<typeof flags>;
+type WaitFlags = FlagValues<typeof flags>;
 
 /** Not in Apache's shell. */
 export const waitCommand = defineCommand({
@@ -86,7 +86,7 @@ export const waitCommand = defineCommand({
 
 class Waiting {
   readonly #path: string;
-  readonly #conditions: Conditions;
+  readonly #flags: WaitFlags;
   readonly #shell: Shell;
   readonly #signal: AbortSignal;
   /** The znode's Stat at the first check; undefined before that. */
@@ -97,9 +97,9 @@ class Waiting {
   #hasToldOfServers = false;
   #wake = () => {};
 
-  constructor(path: string, conditions: Conditions, shell: Shell) {
+  constructor(path: string, flags: WaitFlags, shell: Shell) {
     this.#path = path;
-    this.#conditions = conditions;
+    this.#flags = flags;
     this.#shell = shell;
     this.#signal = shell.signal;
   }
@@ -110,7 +110,7 @@ class Waiting {
    * @throws {ZkError}
    */
   async waitUntilTimeout(): Promise<string | null> {
-    const { timeout } = this.#conditions;
+    const { timeout } = this.#flags;
     const waiting = this.#wait();
     const inTime = await (timeout === undefined ? waiting : awaitWithTimeout(waiting, timeout));
     if (inTime !== undefined) return inTime;
@@ -154,7 +154,7 @@ class Waiting {
   /** Checks the znode, and sets watches. @returns The unmet condition; null if all are met. */
   async #checkConditions(client: ZooKeeper): Promise<string | null> {
     const path = this.#path;
-    const { gone, change, data, children } = this.#conditions;
+    const { gone, change, data, children } = this.#flags;
     const watching = { watch: this.#onEvent };
     let stat = await client.exists(path, watching);
     if (this.#first === undefined) this.#first = stat;
@@ -177,7 +177,7 @@ class Waiting {
   }
 
   readonly #onEvent = ({ type }: WatchEvent): void => {
-    const { gone, change, data, children } = this.#conditions;
+    const { gone, change, data, children } = this.#flags;
     if (change) this.#wasMet ||= type.startsWith("Node");
     else if (data === undefined && children === undefined) {
       this.#wasMet ||= type === (gone ? "NodeDeleted" : "NodeCreated");

@@ -1,0 +1,4 @@
+import { afterEach } from "bun:test";
+import { forgetReached } from "./switch.ts";
+
+afterEach(forgetReached);
