@@ -1,0 +1,101 @@
+/** The flags of `zoon server`, `zoon ensemble` and `zoon mirror`, and those for the bench's own servers. */
+import { beforeAll, describe } from "bun:test";
+import { join } from "node:path";
+import { freePort } from "../../local_ensemble/free_port.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { patientFlags, startZoon } from "../kit/zoon.ts";
+import { testRows } from "./flag_rows.ts";
+
+describe("server", () => {
+  const server = "zoon server --client-port 0 --data-dir d";
+  testRows(() => ({}), [
+    [`${server} --log-level error --json`, "runs", '{"event":"ready",…}'],
+    [`${server} --log-format json`, "runs", '{"time":…ready standalone …'],
+    [`${server} --workers 0`, 2, "…zoon: --workers 0 must be a whole number…"],
+  ]);
+});
+
+describe("ensemble -- COMMAND", () => {
+  testRows(() => ({}), [
+    [
+      "zoon ensemble 1 --json --tls --tick-time 3000 --set snapCount=777 --data-dir d -- true; LC_ALL=C sort d/1/zoo.cfg",
+      0,
+      '{"time":…snapCount=777…sslQuorum=true…tickTime=3000…',
+    ],
+    [
+      "zoon ensemble 1 --data-dir d -- true; zoon ensemble 1 --observers 1 --fresh --data-dir d -- cat d/1/zoo.cfg",
+      0,
+      "…server.2=…observer…",
+    ],
+    [
+      "zoon ensemble 1 --data-dir d -- true; zoon ensemble 1 --observers 1 --data-dir d -- true",
+      0,
+      "…--fresh would replace it with one of 1 server and 1 observer",
+    ],
+    ["zoon ensemble 1 --set noSuchKey=1 -- true", 2, "zoon: …noSuchKey…"],
+  ]);
+});
+
+describe("with a running ensemble", () => {
+  const dataDir = join(makeTempDir(), "ensemble");
+  let variables: Record<string, string>;
+
+  beforeAll(async () => {
+    const launcher = startZoon([
+      "ensemble",
+      "1",
+      "--observers",
+      "1",
+      "--base-port",
+      "0",
+      "--data-dir",
+      dataDir,
+      "--json",
+      "--exit-with-parent",
+      ...patientFlags,
+    ]);
+    const [line] = await launcher.line(/.*"event":"ready".*/);
+    const hosts: string = JSON.parse(line).connectionString;
+    variables = { DIR: dataDir, HOSTS: hosts, PORT: /:(\d+)/.exec(hosts)![1] };
+  });
+
+  const mirror = "zoon mirror $HOSTS m";
+  const copy = `${mirror} > out & until grep -qs ^Following out; do sleep 0.05; done; kill $!; wait $!;`;
+  const short = "--duration 200ms --warmup 0 --connections 1 --keys 1";
+  testRows(async () => ({ ...variables, FREE: String(await freePort()) }), [
+    [
+      "zoon ensemble slow 2 --delay 7ms --data-dir $DIR --json",
+      0,
+      '{"command":"slow",…takes 7 ms longer"}]}',
+    ],
+    [
+      "zoon shell -s $HOSTS ensemble slow 2 --delay 9ms --data-dir $DIR --json",
+      0,
+      '{"command":"slow",…takes 9 ms longer"}]}',
+    ],
+    ["zoon ensemble fast --data-dir $DIR", 0, "…node 2…"],
+    [
+      "zoon ensemble 1 --observers 1 --fresh --base-port $PORT",
+      1,
+      "… ensemble 1 --observers 1 --fresh --base-port …",
+    ],
+    ["zoon ensemble 1 --base-port $PORT -- true", 125, "…: --base-port …"],
+    ["zoon bench --servers 1 --base-port $PORT", 1, "… --base-port …"],
+    [`zoon bench --servers 1 --data-dir new/d ${short} --json`, 0, '…"directory":"…/new/d"…'],
+    [`zoon bench --data-dir $DIR --fault slow:2@0s+100ms ${short} --json`, 0, '{"event":"report",…}'],
+    [`${mirror} --members a`, 2, "zoon: --members requires --promote"],
+    [`${mirror} --config none`, 2, "zoon: …none…"],
+    [
+      `${mirror} --json --client-address 127.0.0.2 --client-port $FREE > out & ` +
+      "until grep -qs following out; do sleep 0.05; done; " +
+      `zoon shell -s 127.0.0.2:$FREE --read-only ls /; kill $!; wait $!; tail -n 1 out`,
+      0,
+      '[…zookeeper] | {"time":…}',
+    ],
+    [
+      `${copy} zoon mirror --promote m --members a,b,c --client-port 7 --json; cat m/zoo.cfg`,
+      0,
+      '{"directory":"m",…clientPort=7 | …server.3=c:2888:3888',
+    ],
+  ]);
+});

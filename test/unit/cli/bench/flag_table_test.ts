@@ -1,0 +1,146 @@
+/** Each flag of `zoon bench` has a row that fails if the flag is ignored, in each place that reads it. */
+import { describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { defineFlags } from "../../../../cli/bench/options.ts";
+import { readQuestion } from "../../../../cli/bench/question.ts";
+import { expectFailure, failure } from "../../../kit/failure.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
+import { toPattern } from "../../../kit/text_pattern.ts";
+import { runModelled, serverA } from "./_modelled_run.ts";
+
+const ask = (words: string) =>
+  readQuestion(defineFlags().exitOverride().parse(words.split(" "), { from: "user" }).opts());
+
+test.each<[string, object]>([
+  ["--mix sync", { mix: [{ operation: "sync" }] }],
+  ["--read-ratio 0.25", { mix: [{ operation: "get", weight: 0.25 }, { operation: "set", weight: 0.75 }] }],
+  ["--value-size 7-9", { valueBytesMin: 7, valueBytesMax: 9 }],
+  ["--keys 7 --distribution zipf --depth 3", { keyCount: 7, distribution: "zipf", depth: 3 }],
+  ["--connections 7 --in-flight 3 --workers 2", { connections: 7, inFlight: 3, workers: 2 }],
+  ["--rate 7 --duration 2s --warmup 3s", { rate: 7, durationMs: 2000, warmUpMs: 3000 }],
+  ["--ops 7 --session-timeout 3s --seed 5", { ops: 7, sessionTimeoutMs: 3000, seed: 5 }],
+  ["--goal p99<5ms", { durationMs: 3000, warmUpMs: 500 }],
+  ["--goal p99<5ms --rate 4000 --connections 10", { durationMs: 10_000, inFlight: 100 }],
+  ["--fault kill:leader@20s", { durationMs: 25_000 }],
+  ["--against b:1", { durationMs: 3000 }],
+  ["--against b:1 --rounds 2", { durationMs: 10_000 }],
+  [
+    "--servers 5 --observers 2 --fsync-delay 3ms --set a=1",
+    { ensemble: { servers: 5, observers: 2, fsyncDelayMs: 3, set: ["a=1"] } },
+  ],
+  ["--servers 1 --set a=1 --vary b=2,3", { ensemble: { set: ["a=1", "b=2"] } }],
+])("the load of %s", (words, load) => {
+  expect(ask(words).variants[0].load).toMatchObject(load);
+});
+
+test.each<[string, object]>([
+  ...["servers", "observers", "connections", "in-flight", "value-size", "keys", "rate"]
+    .map((
+      list,
+    ): [string, object] => [`--servers 3 --${list} 1,3`, {
+      list,
+      variants: [{ label: "1" }, { label: "3" }],
+    }]),
+  ["--servers 3 --fsync-delay 1ms,3ms", {
+    list: "fsync-delay",
+    variants: [{ label: "1ms" }, { label: "3ms" }],
+  }],
+  ["--servers 3 --vary snapCount=1,500", {
+    list: "snapCount",
+    remarks: [expect.stringMatching(/^snapCount=1,500 is/)],
+  }],
+  ["--goal p99<5ms", { figure: "highestRate", goal: { conditions: [{ limitMs: 5 }] } }],
+  ["--rate 7", { figure: "p50Ms" }],
+  ["--kill-leader", { figure: "pauseMs", faults: [{ action: "kill", atMs: 5000 }] }],
+  ["--fault pause:1@2s", { figure: "pauseMs", faults: [{ action: "pause", atMs: 2000 }] }],
+  ["--rounds 4", { rounds: { count: 4 } }],
+  ["--keys 1,2 --rounds 4", { rounds: { count: 4, isDivided: false } }],
+  ["--keys 1,2 --fail-if-slower 10%", { slowerMax: 0.1, rounds: { isDivided: true, mayGrow: true } }],
+  [
+    "--against b:1",
+    {
+      source: "against",
+      variants: [{}, { against: "b:1" }],
+      rounds: { count: 3, isDivided: false, mayGrow: true },
+    },
+  ],
+])("the question of %s", (words, question) => {
+  expect(ask(words)).toMatchObject(question);
+});
+
+test.each([
+  ["--fault kill:1@1s --kill-leader", "--fault and --kill-leader cannot be combined"],
+  ["--keys 1,2 --against b:1", "a list of --keys and --against cannot be combined"],
+  ["--kill-leader --ops 7", "--kill-leader needs a --duration, not --ops"],
+  ["--fail-if-slower 10%", "--fail-if-slower needs something to compare"],
+  ["--servers 3 --set a=1 --vary a=2,3", "--set and --vary both name a:"],
+  ["--servers 3 --set peerType=observer", "peerType does not create observers here"],
+  ["--servers 3 --vary peerType=participant,observer", "peerType does not create observers here"],
+  ...["--observers 1", "--fsync-delay 1ms", "--set a=1", "--vary a=1,2", "--base-port 3000"]
+    .map((words) => [words, `${words.split(" ")[0]} applies only to servers that the bench starts`]),
+  ["--data-dir d -s a:1", "--data-dir and --server both select the servers"],
+  ...["--rate 7", "--goal p99<5ms", "--fault kill:1@1s", "--kill-leader"]
+    .map((
+      words,
+    ) => [`--mix connect ${words}`, `--mix connect cannot be combined with ${words.split(" ")[0]}`]),
+  ["--goal create:p99<5ms", "--mix has no create operation"],
+  ["--fault kill:1@3s --duration 3s", "is after the end of the run"],
+])("%s is refused", (words, problem) => {
+  expect(() => ask(words)).toThrow(problem);
+});
+
+describe("a run", () => {
+  const bench = (words: string) => runModelled(`-s ${serverA} --duration 1s ${words}`);
+  const list = "zoon: --keys 1,500 is a list of 1 and 500. For one value, write 1500.\n";
+  const search = "--goal p50<5ms --duration 200ms";
+
+  test.each([
+    ["--json", '{"event":"report",…}\n', ""],
+    ["--markdown", "…| get …", ""],
+    ["--csv", "…,get,…", "zoon: …"],
+    ["--ticks", '{"event":"tick",…}\n', "…0 errors.\n"],
+    ["--ticks --json", '{"event":"tick",…}\n{"event":"report",…}\n', ""],
+    ["--keys 1,500 --json", '{"event":"report",…}\n', list],
+    [search, "…", "…/s  p50 …  met\n…"],
+    [`${search} --json`, '{"event":"report",…}\n', ""],
+  ])("with %s prints its form of the report", async (words, out, err) => {
+    const printed = await bench(words);
+    expect([printed.out, printed.err]).toEqual(
+      [out, err].map((text) => expect.stringMatching(toPattern(text))),
+    );
+  });
+
+  test("with --csv gives a remark once", async () => {
+    expect((await bench("--keys 1,500 --csv")).err.split(list)).toHaveLength(2);
+  });
+
+  test("with --goal keeps to --in-flight", async () => {
+    const { plans } = await bench(`${search} --in-flight 7`);
+    expect(new Set(plans.map(({ inFlight }) => inFlight))).toEqual(new Set([7]));
+  });
+
+  test("with --html writes the page", async () => {
+    const file = makeTempPath("page.html");
+    await bench(`--html ${file}`);
+    expect(readFileSync(file, "utf8")).toMatch(/^<!doctype html>/i);
+  });
+
+  test("does not begin if the file of --html cannot be written", async () => {
+    for (const [file, reason] of [[makeTempDir(), "name a file"], [makeTempPath("none/page.html"), ""]]) {
+      expect(await failure(bench(`--html ${file}`))).toMatchObject({
+        exitCode: 2,
+        message: expect.stringContaining(`--html: cannot write ${file}: ${reason}`),
+      });
+    }
+  });
+
+  test("names the flag of a fault that has no local ensemble", async () => {
+    await expectFailure(bench("--kill-leader"), "--kill-leader needs a local ensemble");
+  });
+
+  test("of check has the size of --load, and one size of ensemble", async () => {
+    const { out, plans } = await runModelled(`check -s ${serverA} --duration 200ms --load m --json`);
+    expect([JSON.parse(out).load, plans[0].rate, plans[0].durationMs]).toEqual(["m", 11_000, 200]);
+    await expectFailure(runModelled("check --servers 1,3"), "check takes one value of --servers");
+  });
+});
