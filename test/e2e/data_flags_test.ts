@@ -47,11 +47,11 @@ describe("looking back", () => {
       "/a/b was deleted at … | 1 to create; nothing was written",
     ],
     [
-      "zoon undelete /a/b --data-dir $DATA --to /u --json; zoon shell get /u",
+      "zoon undelete /a/b --data-dir $DATA --to /u$$ --json; zoon shell get /u$$",
       0,
-      '{"action":"create","path":"/u"} | bee',
+      '{"action":"create","path":"/u…"} | bee',
     ],
-    [`zoon undelete /a --data-dir $DATA --to /v --at ${first}; zoon shell get /v`, 0, "… | one"],
+    [`zoon undelete /a --data-dir $DATA --to /v$$ --at ${first}; zoon shell get /v$$`, 0, "… | one"],
     [`zoon undelete /c --data-dir $DATA --at ${first}`, 1, `zoon: /c did not exist at ${first}`],
     ["zoon undelete /a/b --data-dir $DATA --plan 0123456789ab", 1, "…0123456789ab…"],
   ]);
@@ -60,7 +60,8 @@ describe("looking back", () => {
 describe("restore", () => {
   const restore = "zoon restore $KEPT/first";
   testRows(() => variables, [
-    [`${restore} --path /a --to /r; zoon shell get /r/b`, 0, "created  /r | created  /r/b | 2 created | bee"],
+    [`${restore} --path /a --to /r$$; zoon shell get /r$$/b`, 0, "created  /r… | 2 created | bee"],
+    [`${restore} --path /a --to /c --dry-run --delete`, 0, "…to delete  /c/d  0123456789…"],
     [
       `${restore} --path /a --dry-run --missing`,
       0,
@@ -85,6 +86,7 @@ describe("backup", () => {
       "zoon: --require-serving contacts the server…",
     ],
     ["zoon backup save -s 127.0.0.1:1 $DATA b", 2, "zoon: with -s, name only the file to write"],
+    ["zoon backup save -s 127.0.0.1:1 --auth digest:bob:x b", 1, "zoon: …127.0.0.1:1…"],
     ["zoon backup status --json $KEPT/first", 0, '{"file":…"znodes":7,…}'],
     [
       "zoon backup restore $KEPT/first d > out; zoon backup restore --move-old --json $KEPT/second d; zoon backup repair --json d",

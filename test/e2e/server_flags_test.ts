@@ -1,5 +1,5 @@
 /** The flags of `zoon server`, `zoon ensemble` and `zoon mirror`, and those for the bench's own servers. */
-import { beforeAll, describe } from "bun:test";
+import { beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { makeTempDir } from "../kit/temporary.ts";
@@ -15,6 +15,32 @@ describe("server", () => {
   ]);
 });
 
+test("server --console-write lets the console write", async () => {
+  await using server = startZoon("server --client-port 0 --data-dir d --console 0 --console-write", {
+    cwd: makeTempDir(),
+  });
+  const [, url] = await server.until("the console", () => /address=(http:\S+)/.exec(server.err) ?? undefined);
+  let text = "";
+  for await (const chunk of (await fetch(`${url}api/events`)).body!) {
+    if ((text += Buffer.from(chunk)).includes("mayWrite")) break;
+  }
+  expect(text).toContain('"mayWrite":true');
+});
+
+describe("--exit-with-parent", () => {
+  const ensemble = "ensemble 1 --base-port 0 --exit-with-parent --json";
+  testRows(
+    () => ({}),
+    ["server --client-port 0 --data-dir d --exit-with-parent", ensemble, `${ensemble} -- sleep 9999`]
+      // The pipe stays open for as long as zoon runs.
+      .map((words) => [
+        `(zoon ${words} 3>&1 > out 2>&1 & until grep -qs ready out; do sleep 0.05; done) | cat; echo ended`,
+        0,
+        "ended",
+      ]),
+  );
+});
+
 describe("ensemble -- COMMAND", () => {
   testRows(() => ({}), [
     [
@@ -23,7 +49,7 @@ describe("ensemble -- COMMAND", () => {
       '{"time":…snapCount=777…sslQuorum=true…tickTime=3000…',
     ],
     [
-      "zoon ensemble 1 --data-dir d -- true; zoon ensemble 1 --observers 1 --fresh --data-dir d -- cat d/1/zoo.cfg",
+      "zoon ensemble 1 --data-dir d -- true; zoon ensemble 1 --observers 1 --fresh --data-dir d -- zoon shell config",
       0,
       "…server.2=…observer…",
     ],
@@ -31,6 +57,16 @@ describe("ensemble -- COMMAND", () => {
       "zoon ensemble 1 --data-dir d -- true; zoon ensemble 1 --observers 1 --data-dir d -- true",
       0,
       "…--fresh would replace it with one of 1 server and 1 observer",
+    ],
+    [
+      "zoon ensemble 1 --data-dir d -- zoon shell create /a; zoon ensemble 1 --data-dir d --fresh -- zoon shell ls /",
+      0,
+      "Created /a | [zookeeper]",
+    ],
+    [
+      "for run in 1 2; do zoon ensemble 1 --data-dir d -- printenv ZOON_SERVER; done | uniq -d",
+      0,
+      "127.0.0.1:…",
     ],
     ["zoon ensemble 1 --set noSuchKey=1 -- true", 2, "zoon: …noSuchKey…"],
   ]);

@@ -67,7 +67,7 @@ const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
     ...unit("cli/shell"),
     ...e2e("client_flags", "server_flags"),
     ...ofShell,
-    ...e2e("zk_scripts"),
+    ...e2e("one_terminal", "zk_scripts"),
   ],
   "cli/bench/": [
     ...unit("cli/bench"),

@@ -1,6 +1,6 @@
 /** Each flag of `zoon bench` has a row that fails if the flag is ignored, in each place that reads it. */
 import { describe, expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { defineFlags } from "../../../../cli/bench/options.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
 import { expectFailure, failure } from "../../../kit/failure.ts";
@@ -121,12 +121,27 @@ describe("a run", () => {
 
   test("with --html writes the page", async () => {
     const file = makeTempPath("page.html");
+    writeFileSync(file, "an earlier page");
     await bench(`--html ${file}`);
     expect(readFileSync(file, "utf8")).toMatch(/^<!doctype html>/i);
   });
 
+  test("with --html names a file that can no longer be written at the end", async () => {
+    const file = makeTempPath("page.html");
+    const block = () => (mkdirSync(file), {});
+    await expectFailure(
+      runModelled(`-s ${serverA} --duration 1s --html ${file}`, block),
+      `cannot write ${file}`,
+    );
+  });
+
   test("does not begin if the file of --html cannot be written", async () => {
-    for (const [file, reason] of [[makeTempDir(), "name a file"], [makeTempPath("none/page.html"), ""]]) {
+    for (
+      const [file, reason] of [[makeTempDir(), "name a file"], ["", "name a file"], [
+        makeTempPath("none/page.html"),
+        "",
+      ]]
+    ) {
       expect(await failure(bench(`--html ${file}`))).toMatchObject({
         exitCode: 2,
         message: expect.stringContaining(`--html: cannot write ${file}: ${reason}`),

@@ -1,8 +1,11 @@
 /** Each flag of a shell command has a row that fails if the flag is ignored, in each branch that reads it. */
-import { describe, expect, test } from "bun:test";
+import { describe, expect, jest, test } from "bun:test";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { plain } from "../../../../cli/lib/kit/text/style.ts";
+import { commandTable } from "../../../../cli/shell/command_table.ts";
+import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
@@ -10,7 +13,7 @@ import type { ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { toPattern } from "../../../kit/text_pattern.ts";
-import { type MemoryClientOptions, MemoryServer } from "../memory_server.ts";
+import { type Fate, type MemoryClientOptions, MemoryServer } from "../memory_server.ts";
 import { shellOn } from "./shell_on.ts";
 
 /**
@@ -183,6 +186,7 @@ describe("znodes", () => {
     ["create -s /a/", 0, "Created /a/0000000002"],
     ["create -b -f DIR/base64 /x; get /x", 0, "Created /x | hi"],
     ["create -f DIR/text /x wrong", 1, "Acl is not valid : /x | wrong…"],
+    ["set -f DIR/text /a two words", 2, 'set does not take "two" | set path data…'],
     ["create --if-missing --json /x", 0, '{"path":"/x","created":true,…'],
     ["create --if-missing --json /a", 0, '{"path":"/a","created":false,…'],
     ["set --if-different --json /a one", 0, '{"path":"/a","changed":false,…'],
@@ -240,6 +244,11 @@ describe("export and import", () => {
     ["import -f --delete --json /a DIR/tree/; ls /a", 0, '…"deleted":2,… | [b]'],
     ["import -f --dry-run /a DIR/tree/; get /a/b", 0, "Dry run on zk1:2181… | bee"],
     ["import -f --dry-run --exit-code /a DIR/tree/", 1, "… | /a differs from the source"],
+    [
+      "create -e /x; import -f --dry-run --exit-code /x DIR/tree/",
+      1,
+      "…/x/b cannot be created, as its parent is ephemeral…/x differs from the source",
+    ],
     ["import --dry-run --exit-code /a DIR/tree/", 3, "…/a already exists…"],
     ["import -f --plan 0123456789ab /a DIR/tree/; get /a/b", 1, "…0123456789ab… | bee"],
     ["export /a DIR/a.json; import -f --if-different /a DIR/a.json; set -v 0 /a/b x", 0, "…"],
@@ -298,37 +307,107 @@ describe("as Apache's shell", () => {
 });
 
 describe("wait", () => {
-  testRows(["line by line"], [
-    ["wait --gone --timeout 1ms /a", 1, "Timed out: /a still exists after 1 ms"],
-    ["wait --change --timeout 1ms /a", 1, "Timed out: /a did not change after 1 ms"],
-    ["wait --data two --timeout 1ms /a", 1, 'Timed out: /a has "one", not "two" after 1 ms'],
-    ["wait --children 3 --timeout 1ms /a", 1, "Timed out: /a has 2 children, not 3 after 1 ms"],
-    ["wait --children 0 --timeout 1ms /a", 1, "Timed out: /a has 2 children, not 0 after 1 ms"],
-    ["wait --children 0 --timeout 1ms /x", 0, ""],
-    ["wait --children 0 --data x --timeout 1ms /x", 1, "Timed out: /x does not exist after 1 ms"],
-  ]);
-
-  /** A line, and what another client does. Only the last step ends the wait. */
-  const rows: [string, ...((zk: ZooKeeper) => Promise<unknown>)[]][] = [
-    ["wait --change /a", (zk) => zk.create("/a/e")],
-    ["wait --change /x", (zk) => zk.multi().create("/x").delete("/x").commit()],
-    ["wait --gone /a/b", (zk) => zk.multi().delete("/a/b").create("/a/b").commit()],
-    ["wait --data two /x", (zk) => zk.create("/x", "one"), (zk) => zk.setData("/x", "two")],
-    ["wait --children 1 /x", (zk) => zk.create("/x"), (zk) => zk.create("/x/y")],
-  ];
-  for (const [line, ...steps] of rows) {
-    test(`${line} ends when its condition is met, and no sooner`, async () => {
-      const { run, other } = await openShell();
-      let exitCode: number | undefined;
-      void run(line).then((code) => exitCode = code);
-      const seen = [];
-      for (const step of [() => {}, ...steps]) {
-        await step(other);
-        // Nothing here waits for a timer, so a number of turns is enough on any machine.
-        for (let turn = 0; turn < 100; turn++) await nextTurn();
-        seen.push(exitCode);
-      }
-      expect(seen).toEqual([...steps.map(() => undefined), 0]);
-    });
+  /** Nothing here waits for a real timer, so a number of turns is enough on any machine. */
+  async function settle(): Promise<void> {
+    for (let turn = 0; turn < 60; turn++) await nextTurn();
   }
+  const pass = (ms: number) => () => jest.advanceTimersByTime(ms);
+  const timesOut = (line: string, lacking: string): Case => [
+    `wait --timeout 1s ${line}`,
+    `Timed out: ${lacking} after 1 s`,
+    [pass(999), pass(1)],
+  ];
+
+  /** A line, its error, and what happens meanwhile. Only the last step ends the wait. */
+  type Case = [line: string, error: string, steps: ((other: ZooKeeper) => unknown)[]];
+  test.each<Case>([
+    timesOut("--gone /a", "/a still exists"),
+    timesOut("--change /a", "/a did not change"),
+    timesOut("--data two /a", '/a has "one", not "two"'),
+    timesOut("--children 3 /a", "/a has 2 children, not 3"),
+    timesOut("--children 0 /a", "/a has 2 children, not 0"),
+    timesOut("--children 0 --data x /x", "/x does not exist"),
+    ["wait --children 0 /x", "", []],
+    ["wait --change /a", "", [(zk) => zk.create("/a/e")]],
+    ["wait --change /x", "", [(zk) => zk.multi().create("/x").delete("/x").commit()]],
+    ["wait --gone /a/b", "", [(zk) => zk.multi().delete("/a/b").create("/a/b").commit()]],
+    ["wait --data two /x", "", [(zk) => zk.create("/x", "one"), (zk) => zk.setData("/x", "two")]],
+    ["wait --children 1 /x", "", [(zk) => zk.create("/x"), (zk) => zk.create("/x/y")]],
+    ["wait --timeout 2s /hangs", "Timed out: no server of zk1:2181 answered within 2 s", [
+      pass(2000),
+      pass(1000),
+    ]],
+  ])("%s", async (line, error, steps) => {
+    const onRequest = () => line.endsWith("/hangs") ? new Promise<void>(() => {}) : undefined;
+    const { run, other, read } = await openShell({ onRequest, logins: [] });
+    jest.useFakeTimers();
+    using _timers = { [Symbol.dispose]: () => void jest.useRealTimers() };
+    let hasEnded = false;
+    void run(line).then(() => hasEnded = true);
+    for (const step of steps) {
+      await settle();
+      expect(hasEnded).toBe(false);
+      await step(other);
+    }
+    await settle();
+    expect([hasEnded, read()]).toEqual([true, error]);
+  });
+});
+
+test.each([["-b 0", 0, 4], ["-b 3", 2, 0], ["", 0, 0]])(
+  "deleteall %s takes %d multis and %d single deletes, and counts the znodes",
+  async (flag, multis, deletes) => {
+    const sent: number[] = [];
+    const { run, read } = await openShell({ onRequest: (opCode) => void sent.push(opCode) });
+    await run(`deleteall ${flag} --json /a`);
+    const count = (opCode: number) => sent.filter((each) => each === opCode).length;
+    expect([read(), count(OpCode.multi), count(OpCode.delete)]).toEqual([
+      '{"path":"/a","deleted":4}',
+      multis,
+      deletes,
+    ]);
+  },
+);
+
+describe("an import that meets another client, or loses a reply", () => {
+  const large = makeTempDir();
+  for (const name of ["b", "c"]) writeFileSync(join(large, name), name.repeat(600_000));
+  const [tree, lose] = [join(files, "tree"), () => "lose reply" as const];
+  const creates = (path: string, data: string) => async (zk: ZooKeeper) =>
+    void await zk.create(path, data, { parents: true });
+
+  /** The flags and the path, the source, the number of the multi, and what happens before it. */
+  test.each<[string, string, number, (other: ZooKeeper) => Fate | Promise<void>, number, string]>([
+    ["-f /a/c", tree, 1, creates("/a/c/b", "new"), 0, "…"],
+    ["/x", tree, 1, creates("/x", "other"), 1, "/x already exists | import -f writes into it…"],
+    ["-f /x", tree, 1, creates("/x/b", "other"), 1, "…/x: another client created it meanwhile…"],
+    ["/x", tree, 1, lose, 3, "…Run the import again with -f to complete it…"],
+    ["-f /x", tree, 1, lose, 3, "…Run the import again to complete it…"],
+    ["--json /x", large, 2, creates("/x/c", "other"), 1, '…"code":"PARTIAL"…'],
+    ["--json -f /x", large, 2, creates("/x/c", "other"), 1, '…"code":"NODEEXISTS"…'],
+  ])("import %s", async (words, source, number, act, exitCode, printed) => {
+    let multis = 0;
+    const { run, other, read }: Opened = await openShell({
+      onRequest: (opCode) => opCode === OpCode.multi && ++multis === number ? act(other) : undefined,
+    });
+    const code = await run(`import ${words} ${JSON.stringify(source)}`);
+    expect([code, read()]).toEqual([exitCode, expect.stringMatching(toPattern(printed))]);
+  });
+});
+
+test.each([
+  ["reconfig -file DIR/none", 1],
+  ["export --dry-run /a DIR/new/; import /b DIR/new/", 1],
+  ["export /a DIR/new/; import /b DIR/new/", 0],
+])("the check of the script %s finds %d missing files", async (script, count) => {
+  const lines = script.replaceAll("DIR", files.replaceAll("\\", "/")).split("; ");
+  const [findings] = await checkScripts([lines], commandTable, new Map(), "file");
+  expect(findings.filter(({ isMistake }) => isMistake)).toHaveLength(count);
+});
+
+test("help -a prints on a terminal what help prints in a pipe", async () => {
+  const { client } = await openShell();
+  const [terminal, pipe] = [shellOn(client, { screen: { columns: 120, paint: plain } }), shellOn(client)];
+  await Promise.all([terminal.run("help -a"), pipe.run("help")]);
+  expect(terminal.seen.out.split(/\s+/)).toEqual(pipe.seen.out.split(/\s+/));
 });

@@ -1,0 +1,33 @@
+/** The flags that `cli/lib/` reads for several commands, or for `zoon server`. */
+import { expect, test } from "bun:test";
+import { resolve } from "node:path";
+import { setTlsVariables, tlsVariables } from "../../../../cli/lib/kit/connect/tls_flags.ts";
+import { readWorkers } from "../../../../cli/lib/servers/workers.ts";
+import type { ServerConfig } from "../../../../src/config/server_config.ts";
+import { load } from "../../../kit/load_config.ts";
+
+test.each(Object.entries(tlsVariables))("the flag %s reaches the client in %s", (flag, variable) => {
+  try {
+    setTlsVariables({ [flag]: flag === "tls" || "file" });
+    expect(process.env[variable]).toBe(flag === "tls" ? "true" : resolve("file"));
+  } finally {
+    delete process.env[variable];
+  }
+});
+
+const flags = { workers: "2", logLevel: "debug", logFormat: "json" } as const;
+const { config } = load({ cfg: "dataDir=/d\nclientPort=2181" });
+
+test("the workers log as --log-level and --log-format say", () => {
+  expect(readWorkers(flags, config, "linux")).toMatchObject({ logLevel: "debug", logFormat: "json" });
+});
+
+test.each<[string, object, string]>([
+  ["needs Linux", {}, "darwin"],
+  ["cannot be combined with localSessionsEnabled", { ensemble: { localSessions: true } }, "linux"],
+  ["needs a fixed secureClientPort", { tls: { port: { port: 0 } } }, "linux"],
+  ["needs a client port", { client: undefined }, "linux"],
+])("--workers 2 %s", (problem, changes, platform) => {
+  expect(() => readWorkers(flags, { ...config, ...changes } as ServerConfig, platform))
+    .toThrow(`--workers 2 ${problem}`);
+});

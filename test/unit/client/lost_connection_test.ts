@@ -1,0 +1,62 @@
+/** What the client knows of its requests after a connection was lost, and what it holds back meanwhile. */
+import { expect, test } from "bun:test";
+import { limits } from "../../../src/base/limits.ts";
+import { ThrottledOpError, WatchOverflowError } from "../../../src/client/errors.ts";
+import { EventStream } from "../../../src/client/watch_stream.ts";
+import { failure } from "../../kit/failure.ts";
+import { slowTest } from "../../kit/quick_run.ts";
+import { connectFake, reconnect } from "./session.ts";
+
+test("a write that waited for a connection, and was then sent, may have been carried out", async () => {
+  const session = await connectFake();
+  session.connection.close();
+  const write = failure(session.client.setData("/a", "1"));
+  await session.world.advance(20);
+  await reconnect(session);
+  expect(await write).toMatchObject({ mayHaveHappened: true });
+});
+
+test("the requests of an earlier connection do not make an unsent write look sent", async () => {
+  const session = await connectFake();
+  const { world, client } = session;
+  const earlier = Promise.all([failure(client.getData("/a")), failure(client.getData("/a"))]);
+  await world.settle();
+  await reconnect(session);
+  await earlier;
+  session.connection.backlog = 1;
+  const writes = [];
+  for (const data of ["sent", "held"]) {
+    writes.push(failure(client.setData("/a", data)));
+    await world.settle();
+  }
+  await reconnect(session);
+  expect(await Promise.all(writes)).toMatchObject([{ mayHaveHappened: true }, { mayHaveHappened: false }]);
+});
+
+slowTest(
+  "requests that wait for a connection count towards the limit of bytes, until they have failed",
+  async () => {
+    const { world, client, server, connection } = await connectFake({ requestBytesMax: 2 ** 30 });
+    server.mode = "refuse";
+    connection.close();
+    const large = failure(client.setData("/a", new Uint8Array(limits.clientWaitingBytesMax)));
+    expect(await failure(client.setData("/a", "1"))).toBeInstanceOf(ThrottledOpError);
+    await world.advance(20_000);
+    await large;
+    const later = failure(client.setData("/a", "1"));
+    await world.advance(20_000);
+    expect(await later).not.toBeInstanceOf(ThrottledOpError);
+  },
+);
+
+test("a watch stream that nobody reads keeps its events up to the limit, then fails once and ends", async () => {
+  let removals = 0;
+  const stream = new EventStream("/a", () => Promise.resolve(void removals++));
+  for (let zxid = 0; zxid < limits.watchStreamEventsMax + 2; zxid++) {
+    stream.listener({ type: "NodeDataChanged", state: "connected", path: "/a", zxid });
+  }
+  for (let count = 1; count < limits.watchStreamEventsMax; count++) void stream.next();
+  expect((await stream.next()).value.zxid).toBe(limits.watchStreamEventsMax - 1);
+  expect(await failure(stream.next())).toBeInstanceOf(WatchOverflowError);
+  expect([(await stream.next()).done, removals]).toEqual([true, 1]);
+});
