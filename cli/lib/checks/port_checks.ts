@@ -8,6 +8,7 @@ import { useIpVersions } from "../../../src/io/network/system_names.ts";
 import type { ClientAddress } from "../../../src/quorum/membership.ts";
 import { describePortOwner, findPortOwner } from "../kit/process/port_owner.ts";
 import type { AddFinding } from "../servers/finding.ts";
+import { adviseOnTakenId } from "../servers/start_failure.ts";
 
 /** Matches the keys of HTTP ports. These may share a port, and a server starts even if they fail to open. */
 const ofHttp = /^(?:admin|metricsProvider)\./;
@@ -62,7 +63,7 @@ export async function checkPorts(
       add(
         severity,
         `port ${port} is used by ${describePortOwner(owner)}`,
-        `stop that process, or choose another port with ${key}`,
+        `stop that process, or choose another port with ${key}${adviseOnTakenId(config, port)}`,
       );
     } else if (code === "EACCES") {
       add(

@@ -72,6 +72,14 @@ function listOwnHosts({ ensemble, serverId }: ServerConfig): string[] {
   return [...own?.addresses ?? [], own?.client, own?.secureClient].flatMap((address) => address?.host ?? []);
 }
 
+/** @returns A sentence to append for a port of the own `server.N` line, which another member may have. */
+export function adviseOnTakenId({ ensemble, serverId, storage }: ServerConfig, port: number): string {
+  const own = ensemble?.membership.servers.find(({ id }) => id === serverId);
+  return own?.addresses.some(({ quorumPort, electionPort }) => port === quorumPort || port === electionPort)
+    ? `. But if that process is server ${serverId}, correct the id in ${join(storage.dataDir, "myid")}`
+    : "";
+}
+
 /** @param ownerOf Finds the process that uses a port. */
 export function explainListenError(
   error: ListenError,
@@ -85,9 +93,10 @@ export function explainListenError(
       const settings = findSettingsForPort(config, port);
       if (settings.length > 1) return `${what}: ${settings.join(" and ")} are the same port; ${remedy}`;
       const owner = ownerOf(port);
-      return owner?.outgoing === true
-        ? `${what}: ${describePortOwner(owner)}. Try again, or ${remedy}`
-        : `${what}: ${describePortOwner(owner)} uses it; stop that process, or ${remedy}`;
+      if (owner?.outgoing === true) return `${what}: ${describePortOwner(owner)}. Try again, or ${remedy}`;
+      return `${what}: ${describePortOwner(owner)} uses it; stop that process, or ${remedy}${
+        adviseOnTakenId(config, port)
+      }`;
     }
     case "EACCES":
       return `${what}: permission denied (ports below 1024 need privileges)`;

@@ -51,3 +51,18 @@ test("the error for another machine's address names myid first, if the id has ch
   expect(explain("\nclientPort=2181\nclientPortAddress=other", 2181))
     .toBe("cannot listen on other:2181: other is not an address of this machine");
 });
+
+test("the error for a busy port of a member names myid, since another member on this machine may have it", () => {
+  const cfg =
+    "dataDir=/data\ninitLimit=5\nsyncLimit=2\nserver.1=a:2888:3888;2181\nserver.2=a:2889:3889;2182\n";
+  const explain = (port: number) =>
+    explainListenError(
+      new ListenError("EADDRINUSE", "busy", { host: "a", port }),
+      load({ cfg, serverId: 2 }).config,
+      () => undefined,
+    );
+  expect(explain(3889)).toEndWith(
+    "every server. But if that process is server 2, correct the id in /data/myid",
+  );
+  expect(explain(2182)).not.toContain("myid");
+});
