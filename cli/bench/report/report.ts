@@ -7,6 +7,7 @@ import type { Condition } from "../flags.ts";
 import { type Found, judgeAgainstGoal, type Judgement } from "../goal.ts";
 import type { LoadPlan } from "../load/plan.ts";
 import { describeThisMachine } from "../machine.ts";
+import { isLowerBound } from "../outage.ts";
 import { Outcome } from "../outcome.ts";
 import type { Question } from "../question.ts";
 import { buildParameters, buildResult, type LoadParameters, type Result } from "../result.ts";
@@ -121,7 +122,13 @@ function joinRounds(
   const outcome = Outcome.join(load, rounds.map(({ outcome }) => outcome));
   const faults = findWorst(rounds.map(({ result }) => result));
   const medians = computeMedians(sorted.map(({ result }) => result));
-  return { outcome, result: { ...medians, ...buildResult(outcome, servers), ...faults && { faults } } };
+  // With this bound, a table can mark a median that may be too low.
+  const doubtful = sorted.flatMap(({ result }) => isLowerBound(result) ? result.stoppedMaxMs! : []);
+  const bound = doubtful.length > 0 && { stoppedMaxMs: Math.max(...doubtful) };
+  return {
+    outcome,
+    result: { ...medians, ...bound, ...buildResult(outcome, servers), ...faults && { faults } },
+  };
 }
 
 function findWorst(results: readonly Round["result"][]): FaultReport | undefined {

@@ -10,6 +10,7 @@ import {
   requestFigures,
 } from "../figures.ts";
 import type { Judgement } from "../goal.ts";
+import { isLowerBound } from "../outage.ts";
 import type { SavedResult } from "../saved_run.ts";
 import { countErrors, formatErrorCounts, formatInteger } from "./numbers.ts";
 
@@ -52,9 +53,13 @@ function chooseRoundFields(results: readonly Result[]): Field<Result>[] {
   const hasGoal = results.some(({ goal, highestRate }) => goal && highestRate === undefined);
   return [
     ...hasGoal ? [{ title: "goal", right: true, cell: showGoal } as const] : [],
-    ...findRoundFigures(results).map((figure) =>
-      createFigureField(figure, (result: Result) => result[figure.name])
-    ),
+    ...findRoundFigures(results).map((figure) => {
+      const field = createFigureField(figure, (result: Result) => result[figure.name]);
+      const isStop = figure.name === "writesStoppedMs" || figure.name === "readsStoppedMs";
+      const cell = (result: Result) =>
+        isStop && isLowerBound(result) ? `≥ ${figure.format(result[figure.name] ?? 0)}` : field.cell(result);
+      return { ...field, cell };
+    }),
   ];
 }
 

@@ -103,6 +103,7 @@ test("a comparison does not judge by a pause that the rare writes may have misse
   expect(judge([100, 150], [900, 900]).decision).toBe("fail");
   const unsure = judge([100, 1000], [300, 1000]);
   expect(unsure.decision).toBe("cannot tell");
+  expect(formatText(judge([300, 300], [100, 1000]))).toMatch(/^writes stopped ms +300 +≥ 100$/m);
   expect(formatText(unsure)).toEndWith(
     "Writes were too rare for an exact figure: measure with --rate 5000.\n",
   );
