@@ -8,12 +8,12 @@
  *     -s     directory   ZOON_SERVER   servers
  *     yes    any         any           those of -s, with a warning if they have other data
  *     no     names some  not set       the directory's
- *     no     names some  set           the variable's if they are among the directory's; else refused
+ *     no     names some  set           the variable's if one is the directory's; else refused
  *     no     names none  set           the variable's
  *     no     names none  not set       the usual ones, with a notice
  *
  * Without `-s`, servers that have other data are refused, and servers that cannot be checked get a notice.
- * Only a copy, which no server uses, goes to any servers that `ZOON_SERVER` names.
+ * Only a bare directory that no server uses, such as a copy, goes to any servers that `ZOON_SERVER` names.
  *
  * These functions are pure: `target_data.ts` finds the facts.
  */
