@@ -7,7 +7,7 @@ import { plain } from "../../../../cli/lib/kit/text/style.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
-import { runAll } from "../../../../cli/shell/script/run_script.ts";
+import { runAll, runUntilFailure } from "../../../../cli/shell/script/run_script.ts";
 import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
 import type { ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
@@ -231,6 +231,53 @@ describe("znodes", () => {
         ],
       ]),
   ]);
+});
+
+describe("what decides a write or an exit code", () => {
+  const hidden = "setAcl /a/b world:anyone:r,digest:alice:x=:cdrwa";
+  const noLimit = "quota for /a does not exist.";
+  testRows(["line by line"], [
+    [`${hidden}; cp /a /x; exists /x`, 1, "…hides the password hashes… | /x does not exist"],
+    [`${hidden}; mv /a /x; get /a/b`, 1, "…hides the password hashes… | bee"],
+    ["create -e /a/e; setquota -n 9 /a; cp /a /x; ls /x", 0, "…quota of /a was left out…ephemeral… | [b, c]"],
+    [
+      "setquota -n 9 /a; mv /a /x; listquota /x; listquota /a",
+      1,
+      `…Output quota for /x count=9,… | ${noLimit}`,
+    ],
+    [
+      "setAcl /a/b world:anyone:r; set -p /a/b x; set --if-different /a/b x",
+      1,
+      "Insufficient permission…Insufficient permission…",
+    ],
+    ["setAcl /a world:anyone:r; create --if-missing /a/x", 1, "Insufficient permission…"],
+    ["setAcl /a/b world:anyone:c; find -d e /a", 1, "/a | No permission to read /a/b"],
+    ["setAcl -R --json /a/c world:anyone:ra", 0, '{"path":"/a/c","changed":2}'],
+    ["deleteall /x /a/c; ls /a", 1, "Node does not exist: /x | [b]"],
+    ["expect /x one", 1, "Node does not exist: /x"],
+    ["setquota -n 9 /x", 1, "/x does not exist."],
+    ["setquota -n 9 /a; setquota -n 9 /a/c; listquota /a/c", 1, "…/a… | quota for /a/c does not exist."],
+    ["setquota -n 9 /a/c; setquota -n 9 /a; listquota /a", 1, `…/a/c… | ${noLimit}`],
+    ["setquota -n 1 /a; setquota -b 1 /a", 0, "[Warning]: the count quota…[Warning]: the bytes quota…"],
+    ["setquota -n 9 /a; delquota /a; ls /zookeeper/quota", 0, "[]"],
+    [
+      "create -e /a/e; create /a/.f; setAcl /a/b world:anyone:ra; export /a DIR/new/",
+      0,
+      "…ephemeral…Left out: /a/.f | Only JSON keeps ACLs…",
+    ],
+  ]);
+
+  test("a script stops at its first failure, and the next script is outside of its transaction", async () => {
+    const { interpreter, read } = await openShell();
+    expect(await runUntilFailure(interpreter, ["begin", "set /a two", "get /a", "commit"])).toBe(2);
+    interpreter.beginScript();
+    expect(await runUntilFailure(interpreter, ["get /a", "quit", "get /x"])).toBe(0);
+    interpreter.beginScript();
+    expect(await runUntilFailure(interpreter, ["get /a/b", "get /x", "get /a"])).toBe(1);
+    expect(read()).toMatch(
+      toPattern("…Stopped at line 3: get /a | one | bee | …/x… | Stopped at line 2: get /x"),
+    );
+  });
 });
 
 describe("export and import", () => {
