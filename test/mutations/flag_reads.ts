@@ -72,11 +72,15 @@ function findClosing(code: string, from: number): number {
   return code.length;
 }
 
+const comment = /\/\/.*|\/\*[^]*?\*\//;
+const quoted = /"(?:\\.|[^"\n])*"|'(?:\\.|[^'\n])*'/;
+/** A slash divides, unless it stands where a value begins. */
+const expression = /(?<=[(!]|[=,:&|?>] |return |^ +)\/(?:\\.|\[.*?\]|[^/\n])+\//;
+const text = new RegExp([comment, quoted, expression].map(({ source }) => source).join("|"), "my");
+const inTemplate = /(?:\\.|\$(?!\{)|[^`$])*/y;
+
 /** @returns The source with spaces in place of comments, strings and regular expressions. `${…}` stays. */
 function blankTexts(source: string): string {
-  const text =
-    /\/\/.*|\/\*[^]*?\*\/|"(?:\\.|[^"\n])*"|'(?:\\.|[^'\n])*'|(?<=[(!]|[=,:&|?>] |return |^ +)\/(?:\\.|\[.*?\]|[^/\n])+\//my;
-  const inTemplate = /(?:\\.|\$(?!\{)|[^`$])*/y;
   /** The braces that are open: true for one in a template. */
   const braces: boolean[] = [];
   let code = "";

@@ -17,6 +17,12 @@ const traceMsMax = 1_200_000;
 /** A mutant that ignores `-s` writes to port 2181, so each run has a network of its own. */
 const ownNetwork = [...unshare("--net"), "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
 
+/**
+ * Threads run the text of functions in these files, and so cannot call switch.ts. Their mutants read the
+ * variable by themselves, and count as reached by each test.
+ */
+const threadFiles = ["log_thread", "libc", "drive_flush"].map((name) => `src/io/${name}.ts`);
+
 export interface TracedTest {
   readonly file: string;
   readonly title: string;
@@ -56,7 +62,10 @@ export class SwitchedCopy {
     const hash = new Bun.CryptoHasher("sha256");
     for (const [file, ofFile] of Map.groupBy(mutants.entries(), ([, { file }]) => file)) {
       const path = join(this.#copy.directory, file);
-      const source = addSwitches(readFileSync(path, "utf8"), ofFile);
+      let source = addSwitches(readFileSync(path, "utf8"), ofFile);
+      if (threadFiles.includes(file)) {
+        source = source.replace(/isMutantOn\((\d+)\)/g, `(process.env.${mutantVariable} === "$1")`);
+      }
       const switchFile = `${"../".repeat(file.split("/").length - 1)}test/mutations/switch.ts`;
       writeFileSync(path, `import { isMutantOn, readMutatedFlag } from "${switchFile}"; ${source}`);
       hash.update(source);
@@ -67,7 +76,7 @@ export class SwitchedCopy {
   /**
    * @param name See `Mutation.noticedBy`.
    * @returns The failure; null if the tests do not notice the mutant; undefined if none reaches it.
-   * @throws {Error} If the simulator fails without a mutant.
+   * @throws {Error} If the tests cannot run without a mutant.
    */
   async tryMutant(mutant: Mutant, name: string): Promise<string | null | undefined> {
     const number = this.#mutants.indexOf(mutant);
@@ -77,7 +86,7 @@ export class SwitchedCopy {
     }
     const traced = await this.#trace(name);
     let sumMs = 0;
-    const tests = traced.filter(({ reached }) => reached.has(number))
+    const tests = traced.filter(({ reached }) => reached.has(number) || threadFiles.includes(mutant.file))
       .filter(({ ms }, at) => (sumMs += ms) <= testsMsMax || at === 0);
     if (tests.length === 0) return undefined;
     const failure = await this.#runTests(tests, env);
@@ -126,7 +135,7 @@ export class SwitchedCopy {
     return this.#durations.get(name)!;
   }
 
-  /** A trace is kept in .cache/ for as long as the sources and its test files stay the same. */
+  /** A trace in .cache/ is used for as long as the mutated sources and its test files stay the same. */
   async #trace(path: string): Promise<readonly TracedTest[]> {
     if (this.#traces.has(path)) return this.#traces.get(path)!;
     const { directory } = this.#copy;
@@ -136,14 +145,20 @@ export class SwitchedCopy {
     if (!existsSync(kept)) {
       mkdirSync(dirname(kept), { recursive: true });
       const file = `${kept}.${crypto.randomUUID()}`;
-      await this.#copy.runFiles([path], [
-        "--max-concurrency=1",
-        "--preload=./test/mutations/trace_preload.ts",
-      ], {
+      const flags = ["--max-concurrency=1", "--preload=./test/mutations/trace_preload.ts"];
+      const failure = await this.#copy.runFiles([path], flags, {
         env: { [traceVariable]: file },
         timeoutMs: traceMsMax,
         through: [...ownNetwork, "sh", "-c", `exec "$@" >>"$${traceVariable}" 2>&1`, "sh"],
       });
+      if (!existsSync(file)) {
+        throw new Error(
+          `Mutants need a network namespace, but this fails: ${unshare("--net").join(" ")} ip link set lo up`,
+        );
+      }
+      if (!/^Ran \d+ tests? /m.test(readFileSync(file, "utf8"))) {
+        throw new Error(`${path} fails without any change, so fix that first: ${failure}. See ${file}`);
+      }
       renameSync(file, kept);
     }
     const trace = readFileSync(kept, "utf8");
