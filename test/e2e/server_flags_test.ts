@@ -2,6 +2,8 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { unshare } from "../kit/namespaces.ts";
+import { runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { patientFlags, startZoon } from "../kit/zoon.ts";
 import { testRows } from "./flag_rows.ts";
@@ -70,6 +72,24 @@ describe("ensemble -- COMMAND", () => {
     ],
     ["zoon ensemble 1 --set noSuchKey=1 -- true", 2, "zoon: …noSuchKey…"],
   ]);
+});
+
+describe("the bench's own servers", () => {
+  const short = `--duration 200ms --warmup 0 --connections 1 --keys 1 ${patientFlags.join(" ")}`;
+  testRows(() => ({}), [[`zoon bench --servers 3 --kill-leader ${short} --json`, 0, '…"failover":{…']]);
+});
+
+const ownNetwork = `${unshare("--net").join(" ")} sh -ec`;
+
+describe.if(runProcessSync([...ownNetwork.split(" "), "ip link set lo up"]).code === 0)("zkCli.sh", () => {
+  const inOtherDirectory =
+    "zoon ensemble 1 --exit-with-parent > out & until grep -qs ^ready out; do sleep 0.05; done; " +
+    "mkdir other; cd other; zoon shell --as-zkcli version; kill $!";
+  testRows(() => ({}), [[
+    `${ownNetwork} 'ip link set lo up; ${inOtherDirectory}'`,
+    0,
+    "Connecting to localhost:…",
+  ]]);
 });
 
 describe("with a running ensemble", () => {

@@ -119,9 +119,9 @@ describe("a run", () => {
     expect(new Set(plans.map(({ inFlight }) => inFlight))).toEqual(new Set([7]));
   });
 
-  test("with --html writes the page", async () => {
+  test.each(["new", "existing"])("with --html writes the page to a file that is %s", async (state) => {
     const file = makeTempPath("page.html");
-    writeFileSync(file, "an earlier page");
+    if (state === "existing") writeFileSync(file, "an earlier page");
     await bench(`--html ${file}`);
     expect(readFileSync(file, "utf8")).toMatch(/^<!doctype html>/i);
   });

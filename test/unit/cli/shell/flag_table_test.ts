@@ -443,13 +443,14 @@ describe("an import that meets another client, or loses a reply", () => {
 });
 
 test.each([
-  ["reconfig -file DIR/none", 1],
+  ["reconfig -file DIR/new", 1],
   ["export --dry-run /a DIR/new/; import /b DIR/new/", 1],
   ["export /a DIR/new/; import /b DIR/new/", 0],
-])("the check of the script %s finds %d missing files", async (script, count) => {
+])("the check of the script %s finds %d mistakes about the missing file", async (script, count) => {
   const lines = script.replaceAll("DIR", files.replaceAll("\\", "/")).split("; ");
   const [findings] = await checkScripts([lines], commandTable, new Map(), "file");
-  expect(findings.filter(({ isMistake }) => isMistake)).toHaveLength(count);
+  expect(findings.filter(({ isMistake, message }) => isMistake && message.includes(join(files, "new"))))
+    .toHaveLength(count);
 });
 
 test("help -a prints on a terminal what help prints in a pipe", async () => {
