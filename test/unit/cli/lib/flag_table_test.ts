@@ -3,8 +3,13 @@ import { expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { setTlsVariables, tlsVariables } from "../../../../cli/lib/kit/connect/tls_flags.ts";
 import { readWorkers } from "../../../../cli/lib/servers/workers.ts";
+import { type PlanFlags, restorePath } from "../../../../cli/lib/subtrees/restore_path.ts";
 import type { ServerConfig } from "../../../../src/config/server_config.ts";
+import { OpCode } from "../../../../src/protocol/op_code.ts";
+import { expectFailure } from "../../../kit/failure.ts";
 import { load } from "../../../kit/load_config.ts";
+import { collectPrinted } from "../../../kit/printed.ts";
+import { MemoryServer } from "../memory_server.ts";
 
 test.each(Object.entries(tlsVariables))("the flag %s reaches the client in %s", (flag, variable) => {
   try {
@@ -30,4 +35,26 @@ test.each<[string, object, string]>([
 ])("--workers 2 %s", (problem, changes, platform) => {
   expect(() => readWorkers(flags, { ...config, ...changes } as ServerConfig, platform))
     .toThrow(`--workers 2 ${problem}`);
+});
+
+test("a restore with --plan that stops says that the plan's id is now out of date", async () => {
+  const [backup, server] = [new MemoryServer(), new MemoryServer()];
+  await (await backup.connect()).create("/a", "one");
+  const client = await server.connect({
+    onRequest: (opCode) => opCode === OpCode.multi ? "lose reply" : "pass",
+  });
+  using printed = collectPrinted();
+  const restore = (flags: PlanFlags) =>
+    restorePath(
+      client,
+      backup.tree,
+      { servers: "zk1:2181", path: "/a", to: undefined },
+      { existing: "keep" },
+      flags,
+    );
+  await restore({ dryRun: true, json: true });
+  await expectFailure(
+    restore({ plan: JSON.parse(printed.out).plan }),
+    "--plan needs the id of a new --dry-run",
+  );
 });
