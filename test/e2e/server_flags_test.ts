@@ -13,17 +13,22 @@ describe("server", () => {
   testRows(() => ({}), [
     [`${server} --log-level error --json`, "runs", '{"event":"ready",…}'],
     [`${server} --log-format json`, "runs", '{"time":…ready standalone …'],
+    [
+      `(until grep -qs ^ready out; do sleep 0.05; done; echo stop) | ${server} --faults-by-stdin > out 2>&1`,
+      0,
+      "",
+    ],
     [`${server} --workers 0`, 2, "…zoon: --workers 0 must be a whole number…"],
   ]);
 });
 
-test("server --console-write lets the console write", async () => {
-  await using server = startZoon("server --client-port 0 --data-dir d --console 0 --console-write", {
-    cwd: makeTempDir(),
-  });
-  const [, url] = await server.until("the console", () => /address=(http:\S+)/.exec(server.err) ?? undefined);
+test("server --console opens that port, and --console-write lets the console write", async () => {
+  const port = await freePort();
+  const words = `server --client-port 0 --data-dir d --console ${port} --console-write`;
+  await using server = startZoon(words, { cwd: makeTempDir() });
+  await server.line(/^ready /);
   let text = "";
-  for await (const chunk of (await fetch(`${url}api/events`)).body!) {
+  for await (const chunk of (await fetch(`http://127.0.0.1:${port}/api/events`)).body!) {
     if ((text += Buffer.from(chunk)).includes("mayWrite")) break;
   }
   expect(text).toContain('"mayWrite":true');
