@@ -7,6 +7,7 @@ import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { connect } from "../../mod.ts";
 import { until } from "../kit/wait.ts";
 import { type Finished, type RunningProcess, startProcess } from "../kit/process.ts";
+import { readProcessStat } from "../../src/io/process/system_file.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { patientFlags, runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 import { TerminalRun } from "../kit/terminal.ts";
@@ -56,11 +57,7 @@ const pidOf = (dataDir: string, id: number) =>
   Number(readFileSync(join(dataDir, String(id), "zoon.pid"), "utf8"));
 
 async function hasEnded(pid: number): Promise<void> {
-  const state = () => {
-    const path = `/proc/${pid}/stat`;
-    return existsSync(path) ? readFileSync(path, "latin1").replace(/^.*\) /s, "")[0] : "Z";
-  };
-  await until("the process to end", () => state() === "Z");
+  await until("the process to end", () => (readProcessStat(pid)[0] ?? "Z") === "Z");
 }
 
 /** Listens on a free port of 127.0.0.1. */

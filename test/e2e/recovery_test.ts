@@ -114,11 +114,12 @@ test("the guide's commands save the old files of a member that was damaged", asy
   const guide = readFileSync(new URL("../../docs/guide/damage.md", import.meta.url), "utf8");
   const script = /^cp -r [^`]+/m.exec(guide)![0]
     .replace(/\S+-TIME/, join(dataDir, replaced.at(-1)!))
-    .replaceAll(/^zoon/gm, zoonBinary);
+    .replaceAll(/^zoon/gm, () => '"$0"');
   const cwd = makeTempDir();
-  expect(runProcessSync(["sh", "-c", `set -e\n${script}`], { mustSucceed: true, cwd }).out).toMatch(
-    /^Damaged: [^]*\nSaved 5 znodes/,
-  );
+  expect(runProcessSync(["sh", "-c", `set -e\n${script}`, zoonBinary], { mustSucceed: true, cwd }).out)
+    .toMatch(
+      /^Damaged: [^]*\nSaved 5 znodes/,
+    );
 });
 
 test("a repair that nobody needed gives way to the whole servers", async () => {

@@ -262,22 +262,26 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
   });
 
   test("a server that this user cannot see is refused, or named if the data has no server", async () => {
-    // From a user namespace, the sockets of processes outside cannot be seen, like those of another user.
-    const directory = makeTempDir();
-    const script = `
-      "$0" server --client-port 5181 >log & trap "kill $!" EXIT
-      until "$0" health -s localhost:5181 --ready; do sleep 0.1; done >/dev/null 2>&1
-      printf 'create /mine\\ndelete /mine\\n' | "$0" shell -s localhost:5181 >/dev/null 2>&1
-      mkdir copy && cp -r zoon-data/version-2 copy
-      for data in zoon-data copy; do "$0" undelete /mine --dry-run --data-dir $data 2>&1 | grep ^zoon:; done`;
-    // Without a launcher's directory, A looks like any other server on port 2181.
-    const hideA = `mount -t tmpfs none "$1" && ${script}`;
-    const command = ["unshare", "--map-root-user", "--mount", "sh", "-c", hideA, zoonBinary, besideA];
-    expect((await start(command, { cwd: directory }).ended).out.split("\n")).toEqual([
-      `zoon: ${A} is not the server of zoon-data: name the servers to write to with -s`,
-      `zoon: using ${A} for the data in copy. Use -s to choose other servers`,
-      "",
-    ]);
+    // A process cannot see the sockets of one with more capabilities, just as those of another user. And
+    // without its launcher's directory, A looks like any other server on port 2181.
+    const hideA = 'mount -t tmpfs none "$0" && exec setpriv --bounding-set=-sys_ptrace,-chown "$@"';
+    const cwd = makeTempDir();
+    const startApart = (line: string) =>
+      start(["unshare", "--mount", "sh", "-c", hideA, besideA, zoonBinary, ...line.split(" ")], { cwd });
+    await using mine = startApart("server --client-port 5181");
+    await mine.line(/^ready/);
+    for (const line of ["create /mine", "delete /mine"]) {
+      await zoon(`shell FLAGS ${line}`, { server: "localhost:5181" });
+    }
+    cpSync(join(cwd, "zoon-data", "version-2"), join(cwd, "copy", "version-2"), { recursive: true });
+    const plan = async (data: string) =>
+      (await startApart(`undelete /mine --dry-run --data-dir ${data}`).ended).err;
+    expect(await plan("zoon-data")).toBe(
+      `zoon: ${A} is not the server of zoon-data: name the servers to write to with -s\n`,
+    );
+    expect(await plan("copy")).toStartWith(
+      `zoon: using ${A} for the data in copy. Use -s to choose other servers\nDry run on ${A}`,
+    );
   });
 
   test("diff compares servers only with their own past", async () => {

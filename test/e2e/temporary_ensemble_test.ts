@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from "node:fs";
 import type { Report } from "../../cli/bench/report/report.ts";
 import { findConnectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { makeTempDir } from "../kit/temporary.ts";
-import { untilMaxMs } from "../kit/wait.ts";
+import { until, untilMaxMs } from "../kit/wait.ts";
 import { patientFlags, startZoon, zoonBinary } from "../kit/zoon.ts";
 
 /** Runs zoon in an empty directory, which is its TMPDIR, too. */
@@ -27,10 +27,12 @@ test("the command has the output and the exit code, and can kill the leader from
 test.each(["SIGINT", "SIGKILL"] as const)("%s leaves no server and no file", async (signal) => {
   const run = start(
     "ensemble 1 -- sh -c",
-    'echo $ZOON_SERVER; while [ -d "$ZOON_ENSEMBLE_DIR" ]; do sleep 0.1; done',
+    "echo $ZOON_SERVER; exec sleep 9999",
   );
   const [, host, port] = await run.line(/^(.+):(\d+)$/);
   await run.stop(signal);
+  // A killed process cannot wait for its launcher, which stops the servers and then removes the files.
+  if (signal === "SIGKILL") await until("the files to be removed", () => run.files().length === 0);
   expect(run.files()).toEqual([]);
   expect(await findConnectionProblem(host, Number(port), untilMaxMs)).toBe(nothingListensThere);
 });

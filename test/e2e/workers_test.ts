@@ -3,8 +3,8 @@
  * tells in which process it started: they assign ids in turn.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { readProcessStat } from "../../src/io/process/system_file.ts";
+import { readdirSync } from "node:fs";
+import { readProcessStat, readSystemFile } from "../../src/io/process/system_file.ts";
 import { readyPattern, type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
@@ -23,8 +23,7 @@ const processOf = (session: WireSession) => Number(session.id % processesMax);
 
 /** @returns Child processes of this process that still run. */
 function childrenOf(pid: number): number[] {
-  const path = `/proc/${pid}/task/${pid}/children`;
-  return existsSync(path) ? readFileSync(path, "utf8").split(" ").filter(Boolean).map(Number) : [];
+  return readSystemFile(`/proc/${pid}/task/${pid}/children`).split(" ").filter(Boolean).map(Number);
 }
 
 const isRunning = (pid: number) => (readProcessStat(pid)[0] ?? "Z") !== "Z";

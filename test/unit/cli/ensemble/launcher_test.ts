@@ -14,6 +14,7 @@ import { Launcher } from "../../../../cli/ensemble/launcher.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { type Layout, planLayout } from "../../../../cli/lib/servers/layout.ts";
 import type { NodeState } from "../../../../cli/lib/servers/node_view.ts";
+import { readProcessStat } from "../../../../src/io/process/system_file.ts";
 import { findFreeBasePort, randomBasePorts } from "../../../../cli/ensemble/ports.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { until } from "../../../kit/wait.ts";
@@ -101,8 +102,7 @@ class TestEnsemble {
 
 /** State of a process as the kernel has it; "" without one. */
 function kernelState(pid: number): string {
-  const path = `/proc/${pid}/stat`;
-  return existsSync(path) ? readFileSync(path, "latin1").replace(/^.*\) /s, "")[0] : "";
+  return readProcessStat(pid)[0] ?? "";
 }
 
 describe("an ensemble", () => {
