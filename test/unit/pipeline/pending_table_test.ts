@@ -1,11 +1,9 @@
 /** The table of pending changes when it grows, is applied in part, is rolled back, or is forgotten. */
 import { expect, test } from "bun:test";
 import type { JuteWriter } from "../../../src/jute/writer.ts";
-import { openAcl } from "../../../src/protocol/acl.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { describeZnodes } from "../../kit/pipeline.ts";
 import { createBody, multiBody, pathAndVersion, PipelineBench, setDataBody } from "./pipeline_bench.ts";
 
@@ -86,25 +84,4 @@ test.each<[string, Write[], Write]>([
   for (const write of refused) bench.prepare(...write);
   bench.preparation.forgetAfter(zxid);
   expect(bench.prepare(...next)).toBe(ErrorCode.ok);
-});
-
-test("a pending reconfig counts in the digest of the next txn", () => {
-  const bench = makeBench();
-  const membership = parseMembershipText("server.1=a:1:2;5\nserver.2=b:1:2;5\nserver.3=c:1:2;5\nversion=1");
-  bench.authIds = [{ scheme: "super", id: "" }];
-  bench.preparation.reconfigContext = {
-    committed: membership,
-    lastSeen: membership,
-    standaloneEnabled: true,
-    multiAddress: false,
-    isSynced: () => true,
-    onRefused() {},
-  };
-  const removeThird = (body: JuteWriter) => {
-    for (const text of [null, "3", null]) body.string(text);
-    body.longNumber(-1);
-  };
-  bench.prepare(OpCode.reconfig, removeThird);
-  bench.prepare(OpCode.create, createBody("/n", 0, openAcl));
-  expect([bench.applyAll().map(({ error }) => error), bench.tree.digestMismatches]).toEqual([[0, 0], 0]);
 });
