@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { root } from "../../packaging/repository.ts";
@@ -133,10 +133,23 @@ export class SourceCopy {
     // A server that was left behind would keep the pipes open.
     run.child.once("exit", () => run.signal("SIGKILL"));
     const { code } = await run.ended;
+    killProcessesWith(`HOME=${scratch}`);
     rmSync(scratch, { recursive: true, force: true, maxRetries: 10 });
     if (failure !== undefined || code === 0) return failure ?? null;
     return performance.now() - startMs < timeoutMs
       ? `it ended with code ${code}`
       : `it did not end within ${Math.round(timeoutMs / 1000)} s`;
+  }
+}
+
+/** A killed test leaves the processes that have groups of their own. They have inherited `variable`. */
+function killProcessesWith(variable: string): void {
+  if (process.platform !== "linux") return;
+  for (const pid of readdirSync("/proc").map(Number).filter(Number.isInteger)) {
+    try {
+      if (readFileSync(`/proc/${pid}/environ`, "utf8").split("\0").includes(variable)) {
+        process.kill(pid, "SIGKILL");
+      }
+    } catch { /* It has ended, or belongs to another user. */ }
   }
 }
