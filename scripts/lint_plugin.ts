@@ -74,6 +74,7 @@ const plugin = {
       create(context: Context) {
         const path = context.filename.replaceAll("\\", "/");
         if (!/\/(?:cli|src|local_ensemble)\//.test(path) || /\/test\/|_test\.ts$/.test(path)) return {};
+        if (!mentions(context, /Bun\s*\.file/)) return {};
         const message = "use node:fs: on Windows a failed read of Bun.file() ends the process";
         return {
           "MemberExpression[object.name='Bun'][property.name='file']": (node: Node) =>
@@ -82,13 +83,15 @@ const plugin = {
       },
     },
     "no-rejects": {
-      create: (context: Context) => ({
-        "MemberExpression[object.callee.name='expect'][property.name=/^(rejects|resolves)$/]": (node: Node) =>
-          context.report({
-            node,
-            message: "this can lose a child's output: use await, or test/kit/failure.ts",
-          }),
-      }),
+      create(context: Context) {
+        if (!mentions(context, /\.(rejects|resolves)/)) return {};
+        const message = "this can lose a child's output: use await, or test/kit/failure.ts";
+        return {
+          "MemberExpression[object.callee.name='expect'][property.name=/^(rejects|resolves)$/]": (
+            node: Node,
+          ) => context.report({ node, message }),
+        };
+      },
     },
     "use-the-kit": {
       create(context: Context) {
@@ -134,6 +137,7 @@ const plugin = {
     },
     "no-url-as-path": {
       create(context: Context) {
+        if (!mentions(context, /import\.meta/)) return {};
         const message = "a URL encodes spaces and accents: use import.meta.dir or fileURLToPath()";
         return {
           "MemberExpression[property.name=/^(pathname|slice|substring|replace)$/]"(node: Node) {
@@ -164,6 +168,11 @@ function waitsWithoutDeadline(loop: Loop, read: (node: Node) => string): boolean
   if (!sleep.test(body)) return /^!\(?await\b/.test(test) && !/\w/.test(body);
   const isFlag = test !== "true" && /^!?[\w.#]+(?:\(\))?$/.test(test);
   return !(isFlag && /\bawait\b/.test(body.replace(sleep, "")));
+}
+
+/** A selector is tried on each node, which is slow. So a rule first looks whether the file has its words. */
+function mentions({ sourceCode }: Context, words: RegExp): boolean {
+  return words.test(sourceCode.text);
 }
 
 /** True if the last argument of the call is in the place of a time limit. */
