@@ -1,6 +1,9 @@
 /** The flags of `zoon server`, `zoon ensemble` and `zoon mirror`, and those for the bench's own servers. */
 import { beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
+import { findPortOwner } from "../../cli/lib/kit/process/port_owner.ts";
+import { readLayout } from "../../cli/lib/servers/ensemble_directory.ts";
+import { computeConsolePort } from "../../cli/lib/servers/layout.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { unshare } from "../kit/namespaces.ts";
 import { runProcessSync } from "../kit/process.ts";
@@ -33,6 +36,20 @@ test("server --console opens that port, and --console-write lets the console wri
   }
   expect(text).toContain('"mayWrite":true');
 });
+
+test.if(process.platform === "linux")(
+  "ensemble --temporary reserves its ports, and --json opens no console",
+  async () => {
+    const dataDir = makeTempDir();
+    await using launcher = startZoon("ensemble 1 --base-port 0 --temporary --json --data-dir .", {
+      cwd: dataDir,
+    });
+    await launcher.printed('"event":"ready"');
+    const layout = readLayout(dataDir)!;
+    expect(findPortOwner(layout.basePort - 1)?.pid).toBe(launcher.pid);
+    expect(findPortOwner(computeConsolePort(layout))?.pid).not.toBe(launcher.pid);
+  },
+);
 
 describe("--exit-with-parent", () => {
   const ensemble = "ensemble 1 --base-port 0 --exit-with-parent --json";
