@@ -48,9 +48,14 @@ interface PortUse {
   readonly remedy: string;
 }
 
+/** @returns This server's own `server.N` line; undefined for a standalone server. */
+function findOwnMember({ ensemble, serverId }: ServerConfig) {
+  return ensemble?.membership.servers.find(({ id }) => id === serverId);
+}
+
 function describePortPurpose({ address }: ListenError, config: ServerConfig): PortUse {
   const id = config.serverId;
-  const own = config.ensemble?.membership.servers.find((server) => server.id === id);
+  const own = findOwnMember(config);
   for (const { host, quorumPort, electionPort } of own?.addresses ?? []) {
     const remedy = `give server.${id} other ports in the configuration of every server`;
     if (address?.port === quorumPort) return { host, port: quorumPort, purpose: " for its learners", remedy };
@@ -67,14 +72,15 @@ function describePortPurpose({ address }: ListenError, config: ServerConfig): Po
 }
 
 /** @returns The hosts in this server's own `server.N` line. */
-function listOwnHosts({ ensemble, serverId }: ServerConfig): string[] {
-  const own = ensemble?.membership.servers.find(({ id }) => id === serverId);
+function listOwnHosts(config: ServerConfig): string[] {
+  const own = findOwnMember(config);
   return [...own?.addresses ?? [], own?.client, own?.secureClient].flatMap((address) => address?.host ?? []);
 }
 
 /** @returns A sentence to append for a port of the own `server.N` line, which another member may have. */
-export function adviseOnTakenId({ ensemble, serverId, storage }: ServerConfig, port: number): string {
-  const own = ensemble?.membership.servers.find(({ id }) => id === serverId);
+export function adviseOnTakenId(config: ServerConfig, port: number): string {
+  const { serverId, storage } = config;
+  const own = findOwnMember(config);
   return own?.addresses.some(({ quorumPort, electionPort }) => port === quorumPort || port === electionPort)
     ? `. But if that process is server ${serverId}, correct the id in ${join(storage.dataDir, "myid")}`
     : "";
