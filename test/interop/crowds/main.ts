@@ -5,6 +5,7 @@
  * It runs in a network namespace whose loopback has Ethernet's segment size. With loopback's own, the kernel
  * takes a large reply in one write, and the server never has to hold it.
  */
+import { writeFileSync } from "node:fs";
 import { alike, createEnsemble, type Member, sampleCfg } from "../../kit/ensemble.ts";
 import { runProcessSync } from "../../kit/process.ts";
 import type { Flavor } from "../../kit/server.ts";
@@ -22,6 +23,9 @@ const remoteHost = "127.0.0.2";
 
 /** Limits each direction of the slow link, with a queue of 200 ms. @returns What removes the limit. */
 function shapeLink(mbits: number): () => void {
+  // If the sender's own queue drops a segment, Linux tries again every 500 ms, and by default ends the
+  // connection after 15 tries. After drops on a real link it backs off, and waits for minutes.
+  writeFileSync("/proc/sys/net/ipv4/tcp_retries2", "255");
   const tc = (...lines: string[]) =>
     void runProcessSync(["tc", "-batch", "-"], { input: lines.join("\n"), mustSucceed: true });
   tc(
