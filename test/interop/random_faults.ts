@@ -1,10 +1,14 @@
 /**
  * Puts an ensemble through random faults and changes of implementation under load, by a seed.
  */
+import { silentLogger } from "../../src/base/log.ts";
 import { type Random, randomBelow, seededRandom } from "../../src/base/random.ts";
+import { nodeDisk } from "../../src/io/node_disk.ts";
+import { CorruptLogError } from "../../src/storage/errors.ts";
+import { LogReader } from "../../src/storage/log/log_reader.ts";
 import type { Flavor } from "../kit/server.ts";
 import { checkReplies } from "./check_replies.ts";
-import { createEnsemble, type Ensemble } from "../kit/ensemble.ts";
+import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { figuresOf, type LoadFigures, StockLoad } from "./stock_load.ts";
 
 /** Options of a run. */
@@ -35,6 +39,7 @@ const slowStepMs = 8_000;
 const pauseMsMax = 5_000;
 /** Its peers wait for less. */
 const impatientCfg = { syncLimit: "6", silentLeaderMs: "2000" };
+const syncThreadFailure = "Severe unrecoverable error, from thread : SyncThread";
 
 type Step = (
   ensemble: Ensemble,
@@ -77,11 +82,8 @@ const steps: readonly Step[] = [
       async () => {
         await member[how]();
         member.flavor = flavor;
-        if (fresh) {
-          member.wipe();
-          await ensemble.settled();
-        }
-        member.start();
+        if (fresh) await startEmpty(ensemble, member);
+        else member.start();
       },
     ];
   },
@@ -107,6 +109,30 @@ const steps: readonly Step[] = [
 
 function oneOf<T>(all: readonly T[], random: Random): T {
   return all[randomBelow(random, all.length)];
+}
+
+/**
+ * An Apache 3.8.0 follower can lose the thread that writes its log, and continue with a gap there. Its tree
+ * is right only until it starts again.
+ */
+function hasDamagedOwnLog(member: Member): boolean {
+  if (member.flavor !== "apache-3.8" || !member.log().includes(syncThreadFailure)) return false;
+  try {
+    const directory = member.versionDir;
+    using reader = new LogReader({ disk: nodeDisk, directory, fromZxid: 0, logger: silentLogger });
+    while (reader.next());
+    return false;
+  } catch (error) {
+    if (error instanceof CorruptLogError) return true;
+    throw error;
+  }
+}
+
+/** Starts a stopped member on an empty directory, once the others serve without it. */
+async function startEmpty(ensemble: Ensemble, member: Member): Promise<void> {
+  member.wipe();
+  await ensemble.settled();
+  member.start();
 }
 
 /**
@@ -138,6 +164,13 @@ export async function runRandomFaults(options: RandomFaultsOptions): Promise<Ran
       broken.push(...load.lines().filter((line) => line.kind === "violation").map((line) => line.what ?? ""));
       if (step % lookEvery === 0 || step === options.steps) {
         broken.push(...await checkReplies(ensemble, load));
+      }
+      for (const member of ensemble.members) {
+        if (broken.length > 0 || !hasDamagedOwnLog(member)) continue;
+        options.say(`${member.label} has damaged its log, and continues on an empty directory`);
+        await member.kill();
+        await startEmpty(ensemble, member);
+        await ensemble.settled();
       }
     }
     if (broken.length > 0) options.say(await ensemble.describe());
