@@ -5,6 +5,7 @@ import { silentLogger } from "../../src/base/log.ts";
 import { type Random, randomBelow, seededRandom } from "../../src/base/random.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { CorruptLogError } from "../../src/storage/errors.ts";
+import { listByZxid } from "../../src/storage/file_names.ts";
 import { LogReader } from "../../src/storage/log/log_reader.ts";
 import type { Flavor } from "../kit/server.ts";
 import { checkReplies } from "./check_replies.ts";
@@ -117,9 +118,11 @@ function oneOf<T>(all: readonly T[], random: Random): T {
  */
 function hasDamagedOwnLog(member: Member): boolean {
   if (member.flavor !== "apache-3.8" || !member.log().includes(syncThreadFailure)) return false;
+  const directory = member.versionDir;
+  // A gap before the newest snapshot is normal: a leader sent that snapshot.
+  const fromZxid = listByZxid(nodeDisk, directory, "snapshot").at(-1)!.zxid + 1;
   try {
-    const directory = member.versionDir;
-    using reader = new LogReader({ disk: nodeDisk, directory, fromZxid: 0, logger: silentLogger });
+    using reader = new LogReader({ disk: nodeDisk, directory, fromZxid, logger: silentLogger });
     while (reader.next());
     return false;
   } catch (error) {
