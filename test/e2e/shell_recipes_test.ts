@@ -10,6 +10,7 @@ import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 import { startOwnServer, type TestServer, testServer } from "./shell_harness.ts";
+import { awaitSignal, finishStart } from "./started_command.ts";
 import { TerminalRun } from "../kit/terminal.ts";
 import { ExitCode } from "../../cli/lib/kit/errors.ts";
 import { formatTimeout } from "../../cli/lib/kit/text/timeouts.ts";
@@ -70,8 +71,6 @@ function isAlive(pid: number): boolean {
   }
 }
 
-const awaitSignal = `trap 'got=1' USR1; echo waiting >&2; until [ "$got" ]; do sleep 0.02; done`;
-
 /** Prints the ids of a shell, its child, and a grandchild in another process group. */
 const family = `sleep 200 & timeout 200 sh -c "echo $$ $! \\$\\$; exec sleep 200"; echo next`;
 
@@ -79,9 +78,7 @@ test.each([["lock", "--strict"], ["elect", "--once"], ["watch", "--initial"]])(
   "kill -9 of zoon %s ends the command and all that it started",
   async (command, flag) => {
     const holder = start(command, `/killed-${command}`, flag, ...sh(`${awaitSignal}; ${family}`));
-    // A signal that zoon passes on shows that it has finished starting the command.
-    await holder.until("the command to start", () => holder.err.includes("waiting"));
-    holder.signal("SIGUSR1");
+    await finishStart(holder);
     await holder.printed("\n");
     holder.signal("SIGKILL");
     // It ends when the last process has closed standard output.

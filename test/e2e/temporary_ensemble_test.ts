@@ -6,6 +6,7 @@ import { findConnectionProblem, nothingListensThere } from "../../cli/lib/kit/co
 import { makeTempDir } from "../kit/temporary.ts";
 import { until, untilMaxMs } from "../kit/wait.ts";
 import { patientFlags, startZoon, zoonBinary } from "../kit/zoon.ts";
+import { awaitSignal, finishStart } from "./started_command.ts";
 
 /** Runs zoon in an empty directory, which is its TMPDIR, too. */
 function start(words: string, ...more: string[]) {
@@ -25,14 +26,9 @@ test("the command has the output and the exit code, and can kill the leader from
 });
 
 test.each(["SIGINT", "SIGKILL"] as const)("%s leaves no server and no file", async (signal) => {
-  const run = start(
-    "ensemble 1 -- sh -c",
-    "trap 'echo started' USR1; echo $ZOON_SERVER; while :; do sleep 0.02; done 2>&-",
-  );
+  const run = start("ensemble 1 -- sh -c", `${awaitSignal}; echo $ZOON_SERVER; exec sleep 9999`);
+  await finishStart(run);
   const [, host, port] = await run.line(/^(.+):(\d+)$/);
-  // A signal that zoon passes on shows that it has finished starting the command.
-  run.signal("SIGUSR1");
-  await run.line(/^started$/);
   await run.stop(signal);
   // A killed process cannot wait for its launcher, which stops the servers and then removes the files.
   if (signal === "SIGKILL") await until("the files to be removed", () => run.files().length === 0);
