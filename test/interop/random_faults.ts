@@ -122,7 +122,13 @@ function hasDamagedOwnLog(member: Member): boolean {
   // A gap before the newest snapshot is normal: a leader sent that snapshot.
   const fromZxid = listByZxid(nodeDisk, directory, "snapshot").at(-1)!.zxid + 1;
   try {
-    using reader = new LogReader({ disk: nodeDisk, directory, fromZxid, logger: silentLogger });
+    using reader = new LogReader({
+      disk: nodeDisk,
+      directory,
+      fromZxid,
+      gapless: true,
+      logger: silentLogger,
+    });
     while (reader.next());
     return false;
   } catch (error) {
