@@ -101,15 +101,18 @@ export async function buildRelease(
 ): Promise<void> {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
-  for (const platform of platformNames) print(await archive(platform, buildFor(platform), directory));
-  for (const [architecture, platform] of Object.entries(architectures)) {
-    print(await buildDebianPackage(architecture, join(root, "dist", `zoon-${platform}`), directory));
-  }
-  for (const [architecture, platform] of Object.entries(architectures)) {
-    const image = `zoon-${manifest.version}-image-${architecture}.tar`;
-    const executable = join(root, "dist", `zoon-${platform}`);
-    run("bash", ["packaging/container/build.sh", architecture, executable, join(directory, image)]);
-    print(image);
+  // The emulated image needs the most programs. It comes first, so that a missing one is reported early.
+  const first = process.arch === "arm64" ? architectures.amd64 : architectures.arm64;
+  for (const platform of new Set([first, ...platformNames])) {
+    const executable = buildFor(platform);
+    const architecture = Object.keys(architectures).find((name) => architectures[name] === platform);
+    if (architecture !== undefined) {
+      const image = `zoon-${manifest.version}-image-${architecture}.tar`;
+      run("bash", ["packaging/container/build.sh", architecture, executable, join(directory, image)]);
+      print(image);
+      print(await buildDebianPackage(architecture, executable, directory));
+    }
+    print(await archive(platform, executable, directory));
   }
   print(await packForNpm(directory));
   const parts = `zoon-${manifest.version}.cdx.json`;
