@@ -1,6 +1,8 @@
+export const wrongKeyPassword = "the password of its key is wrong or missing";
+
 /** Explanations of OpenSSL and BoringSSL errors, matched by words in their messages and codes. */
 const reasons: readonly (readonly [RegExp, string])[] = [
-  [/decrypt|passphrase|password|interrupted/, "the password of its key is wrong or missing"],
+  [/decrypt|passphrase|password|interrupted/, wrongKeyPassword],
   [/key values mismatch|key type mismatch/, "the key does not match the certificate"],
   [/key too small|md too weak/, "the key or its signature is too weak for TLS"],
   [/wrong version number|packet length too long|http request/, "the other side does not speak TLS"],

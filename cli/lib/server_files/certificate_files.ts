@@ -24,7 +24,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { normalizeText } from "../../../src/base/text.ts";
-import { describeTlsError } from "../../../src/tls/library_error.ts";
+import { describeTlsError, wrongKeyPassword } from "../../../src/tls/library_error.ts";
 import { tidyPem } from "../../../src/tls/pem.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
 import { passwordVariable } from "../kit/connect/tls_flags.ts";
@@ -192,7 +192,7 @@ async function openAuthority(path: string, keyPath: string): Promise<Authority> 
     }
   } catch (error) {
     const message = describeTlsError(error);
-    const reason = message.includes("password")
+    const reason = message === wrongKeyPassword
       ? `its password is wrong or missing: give it in ${passwordVariable}`
       : message;
     throw failure(`cannot use the key in ${keyPath}: ${reason}`);
