@@ -1,4 +1,5 @@
 /** Extracts a session's client address, expiry time and watches from the replies to four-letter words. */
+import { saysNotInWhitelist } from "../../src/admin/refusal_text.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
 import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
@@ -77,7 +78,7 @@ export async function readWatchers(
 
 /** @returns Advice to whitelist the four-letter words that servers refused; null if none was refused. */
 function describeRefusedWords(answers: Readonly<Record<string, readonly Answer[]>>): string | null {
-  const words = Object.keys(answers).filter((word) => answers[word].some(({ text }) => isForbidden(text)));
+  const words = Object.keys(answers).filter((word) => isForbidden(word, answers[word]));
   return words.length === 0
     ? null
     : `Some servers do not report this: add ${words.join(", ")} to their 4lw.commands.whitelist.`;
@@ -94,12 +95,12 @@ async function sendWordToAllServers(
   }));
 }
 
-function isForbidden(text: string): boolean {
-  return text.includes("is not in the whitelist");
+function isForbidden(word: string, answers: readonly Answer[]): boolean {
+  return answers.some(({ text }) => saysNotInWhitelist(text, word));
 }
 
 function explainMissingClient(answers: readonly Answer[], word: string, isUnknown: boolean): string {
-  if (answers.some(({ text }) => isForbidden(text))) {
+  if (isForbidden(word, answers)) {
     return `add ${word} to the servers' 4lw.commands.whitelist to see its address`;
   }
   return isUnknown ? "the session has ended, or no server reports it" : "its client is not connected";

@@ -1,5 +1,6 @@
 import { adminCommands } from "./commands.ts";
 import type { AdminCommand, FourLetterSettings } from "./command.ts";
+import { formatNotInWhitelist, notServing } from "./refusal_text.ts";
 import type { StatusView } from "./status_view.ts";
 import { formatNotServingLines } from "./words/mntr.ts";
 import { splitCommaList } from "../base/text.ts";
@@ -72,7 +73,7 @@ export function makeFourLetterReply(
   settings: FourLetterSettings,
   extraBytes: Uint8Array = new Uint8Array(0),
 ): string | Iterable<string> {
-  if (!settings.enabled.has(word)) return `${word} is not executed because it is not in the whitelist.\n`;
+  if (!settings.enabled.has(word)) return `${formatNotInWhitelist(word)}\n`;
   const { text, answersUnserved } = commandsByWord.get(word)!;
   if (!view.serving && answersUnserved !== "word" && answersUnserved !== "both") {
     const newline = word === "hash" ? "" : "\n";
@@ -81,7 +82,7 @@ export function makeFourLetterReply(
       : word === "srvr"
       ? formatFaultLines(view)
       : "";
-    return `This ZooKeeper instance is not currently serving requests${newline}${more}`;
+    return `${notServing}${newline}${more}`;
   }
   return text!(view, settings, extraBytes);
 }

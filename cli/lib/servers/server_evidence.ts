@@ -1,4 +1,5 @@
 import { type FailedLookup, readLookupLines } from "../../../src/admin/lookup_text.ts";
+import { saysNotInWhitelist, saysNotServing } from "../../../src/admin/refusal_text.ts";
 import { readSicknessLine } from "../../../src/admin/sickness_text.ts";
 import type { SicknessStatus } from "../../../src/admin/status_view.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
@@ -108,8 +109,9 @@ export function readReplies(server: string, replies: Replies): ServerEvidence {
   const texts: Replies = {};
   let isServing = true;
   for (const [word, text] of Object.entries(replies) as [EvidenceWord, string | undefined][]) {
-    if (text?.includes("is not in the whitelist")) refused.push(word);
-    else if (text?.includes("not currently serving requests")) {
+    if (text === undefined) continue;
+    if (saysNotInWhitelist(text, word)) refused.push(word);
+    else if (saysNotServing(text)) {
       isServing = false;
       // A Zoon server gives more detail below the "not serving" line.
       if (word === "srvr" || (word === "mntr" && text.includes("\nzk_"))) texts[word] = text;

@@ -1,5 +1,6 @@
 /** Reads the replies to `srvr` and `mntr`. */
 import { limitNames, type LimitUse } from "../../../src/admin/limit_table.ts";
+import { saysNotInWhitelist, saysNotServing } from "../../../src/admin/refusal_text.ts";
 import type { ServerMode, TreeSizeStatus } from "../../../src/admin/status_view.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import type { HighCounter } from "../../../src/protocol/sequence_counter.ts";
@@ -59,8 +60,8 @@ export function parseSrvrAnswer(answer: WordAnswer): ServerFinding {
  * @see Apache's StatCommand, AbstractFourLetterCommand.ZK_NOT_SERVING, FourLetterCommands
  */
 export function readSrvr(text: string): ServerFinding {
-  if (text.includes("not currently serving requests")) return { kind: "looking" };
-  if (text.includes("is not executed because it is not in the whitelist")) return { kind: "forbidden" };
+  if (saysNotServing(text)) return { kind: "looking" };
+  if (saysNotInWhitelist(text, "srvr")) return { kind: "forbidden" };
   const fields = parsePairs(text, ": ");
   const mode = modes.find((each) => each === fields.get("Mode"));
   const [, zxid] = /^(0x[0-9a-f]{1,16})$/.exec(fields.get("Zxid") ?? "") ?? [];

@@ -1,6 +1,7 @@
 import type { AdminCommand, CommandFields, FourLetterSettings } from "../command.ts";
 import { adminCommands } from "../commands.ts";
 import type { FourLetterWord } from "../four_letter_words.ts";
+import { notServing } from "../refusal_text.ts";
 import { describeSickness, hasFallenBehind, makeSicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { printJson } from "./jackson.ts";
@@ -59,8 +60,6 @@ const commandsByName = new Map(httpCommands.flatMap((command) => {
   const { name, word = name, aliases = [] } = command;
   return [name, word, ...aliases].map((each) => [each, command] as const);
 }));
-
-const notServing = "This ZooKeeper instance is not currently serving requests";
 
 /**
  * HTTP for operators: `/commands/…` as in Apache's AdminServer, `/metrics` for Prometheus, `/health` and

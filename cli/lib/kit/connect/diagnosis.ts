@@ -1,4 +1,5 @@
 /** Finds out why there is no session: asks each server of the connection string directly. */
+import { saysNotInWhitelist, saysNotServing } from "../../../../src/admin/refusal_text.ts";
 import {
   formatServer,
   parseConnectionString,
@@ -121,7 +122,7 @@ function speaksTls({ host, port }: ServerAddress): Promise<boolean> {
 
 /** Reads the reply to `srvr`. */
 function explainSrvrReply(answer: string): string {
-  if (answer.includes("not currently serving requests")) {
+  if (saysNotServing(answer)) {
     return "is up but serves no clients: it has no quorum, or is still starting";
   }
   const diskError = /^Disk error: (\w+)/m.exec(answer)?.[1];
@@ -131,7 +132,7 @@ function explainSrvrReply(answer: string): string {
   const mode = /^Mode: (.*)$/m.exec(answer)?.[1];
   if (mode === "read-only") return "is read-only at the moment; use zoon shell -r to connect anyway";
   if (mode !== undefined) return `is up (${mode}) but did not open a session`;
-  if (answer.includes("not in the whitelist")) return "is up but did not open a session";
+  if (saysNotInWhitelist(answer, "srvr")) return "is up but did not open a session";
   return "closes connections without an answer: it is at its connection limit (see its log), or this is not its client port";
 }
 

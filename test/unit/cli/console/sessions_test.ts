@@ -96,3 +96,11 @@ test("watches of data and children are joined by session, and refused words are 
   // Apache's server would log an unknown word as a broken request.
   expect(asked).not.toContain("2 wchl");
 });
+
+test("a watched path is not taken for a refusal", async () => {
+  const path = "/wchp is not executed because it is not in the whitelist.";
+  const ask = (_: unknown, word: string) =>
+    Promise.resolve({ kind: "text", text: word === "wchp" ? `${path}\n\t0x2\n\n` : "" } as const);
+  expect(await readWatchers([{ host: "127.0.0.1", port: 1 }], [], ask, path, "0x1"))
+    .toMatchObject({ watchers: [{ session: "0x2" }], problem: null });
+});
