@@ -52,7 +52,7 @@ export class EnsembleServer implements RunningServer {
       },
       ensembleStatus: () => ({ ...this.#replica.status, failedLookups: this.#names?.failed }),
       onTurnEnd: () => this.#replica.onTurnEnd(),
-      onDigestMismatch: () => this.#replica.replaceData(),
+      onDigestMismatch: () => this.#replica.replaceWrongData(),
       onFatal,
     });
     this.admin = makeAdminOptions(core);

@@ -84,7 +84,6 @@ export class ServerCore {
   readonly #ownerRules: OwnerRules;
   readonly #refusals: LimitedLog;
   #periodicTasks: PeriodicTasks | null = null;
-  #knownMismatches = 0;
   #isAbandoned = false;
 
   constructor(options: ServerCoreOptions) {
@@ -212,8 +211,6 @@ export class ServerCore {
   }
 
   #onLoaded(recovered: Recovered): Recovered {
-    // Ignore the digest mismatches found so far: recovery has already handled them.
-    this.hasNewDigestMismatch();
     recordStart(recovered, this.metrics, this.world.logger);
     const { ttlCreation } = this.config.tree;
     if (this.tree.hasTtlZnodes && (ttlCreation === "without zoo.cfg" || ttlCreation === "where some exist")) {
@@ -258,17 +255,13 @@ export class ServerCore {
 
   /** @returns The tasks of all processes that have a tree, workers included. */
   commonTasks(): PeriodicTask[] {
+    let knownMismatches = 0;
     const checkDigest = () => {
-      if (this.hasNewDigestMismatch()) this.#options.onDigestMismatch?.();
+      const before = knownMismatches;
+      knownMismatches = this.tree.digestMismatches;
+      if (knownMismatches > before) this.#options.onDigestMismatch?.();
     };
     return [{ everyMs: digestCheckMs, run: checkDigest }];
-  }
-
-  /** @returns True if the tree's digest has differed from that of a txn since the last call. */
-  hasNewDigestMismatch(): boolean {
-    const before = this.#knownMismatches;
-    this.#knownMismatches = this.tree.digestMismatches;
-    return this.#knownMismatches > before;
   }
 
   /** Closes the client ports and stops the periodic tasks before the process exits. */

@@ -218,6 +218,20 @@ export const damage: readonly Mutation[] = [
     noticedBy: ["wrong-tree-stands-back"],
   },
   {
+    bug: "a follower serves a tree that it found wrong while it synchronized",
+    file: "src/server/member/member.ts",
+    from: "    if (this.replaceWrongData()) return;\n",
+    to: "",
+    noticedBy: ["wrong-tree-in-slow-sync"],
+  },
+  {
+    bug: "a mirror keeps a tree that it found wrong while it synchronized",
+    file: "src/server/member/mirror.ts",
+    from: "    if (this.replaceWrongData()) return;\n",
+    to: "",
+    noticedBy: ["wrong-tree-of-mirror"],
+  },
+  {
     bug: "a mirror asks the same dead server for ever",
     file: mirror,
     from: "voters[(at + 1) % voters.length]",

@@ -424,7 +424,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onUpToDate();
-    if (core.hasNewDigestMismatch() && this.replaceData()) return;
+    if (this.replaceWrongData()) return;
     if (role.mode === "follower" && this.#isObserver) return this.#returnToObserving();
     core.hub.clients.clear();
     this.#serve(role, true);
@@ -449,8 +449,8 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.#handle({ kind: "serving" });
   }
 
-  override replaceData(): boolean {
-    if (!super.replaceData()) return false;
+  override replaceWrongData(): boolean {
+    if (!super.replaceWrongData()) return false;
     this.#waiting.onReplaced("the data differed from the leader's");
     return true;
   }

@@ -163,14 +163,14 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   }
 
   /**
-   * The data here differs from the leader's, although all txns are the same. Clients must not see it, so this
-   * server connects to its leader again and takes a snapshot.
+   * If the tree differs from the digest of the newest txn, clients must not see it. This server then connects
+   * to its leader again and takes a snapshot.
    *
-   * @returns False if it keeps its data: without a leader there is no better one, and if the last snapshot
-   *   did not help, another one will not either.
+   * @returns False if it keeps its data. It keeps even wrong data if it has no leader, or if the last
+   *   snapshot did not help.
    */
-  replaceData(): boolean {
-    if (!this.learner?.isUpToDate) return false;
+  replaceWrongData(): boolean {
+    if (!this.learner?.isUpToDate || this.core.tree.digestAudit.contradiction === null) return false;
     if (!this.#replacement.begin(this.core.world, { leader: this.leaderId })) return false;
     this.wantsSnapshot = true;
     this.scheduleEnd("the data here differs from the leader's, so it is replaced with the leader's data", {

@@ -22,7 +22,12 @@ import { mirrorOfDeadServers } from "./mirror_of_dead_servers.ts";
 import { mostDisksEmpty } from "./most_disks_empty.ts";
 import { powerCutDuringASnap } from "./power_cut_during_a_snap.ts";
 import { unfitWinners } from "./unfit_winners.ts";
-import { wrongTreeAsksAgain, wrongTreeStandsBack } from "./wrong_tree.ts";
+import {
+  wrongTreeAsksAgain,
+  wrongTreeInSlowSync,
+  wrongTreeOfMirror,
+  wrongTreeStandsBack,
+} from "./wrong_tree.ts";
 import { zookeeper1277 } from "./zookeeper_1277.ts";
 import { zookeeper2355 } from "./zookeeper_2355.ts";
 import { zookeeper261 } from "./zookeeper_261.ts";
@@ -138,6 +143,8 @@ export const scenarios: readonly Scenario[] = [
   readErrorAtTheStart,
   wrongTreeAsksAgain,
   wrongTreeStandsBack,
+  wrongTreeInSlowSync,
+  wrongTreeOfMirror,
   mirrorAfterAPause,
   fullDiskHeals,
   membersInTheData,
