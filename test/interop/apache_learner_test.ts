@@ -94,10 +94,10 @@ for (const peer of peers) {
           await writeSome(apache, 5);
           await caughtUp(servers);
           await Promise.all(servers.running.map((member) => member.kill()));
-          await startLedBy(servers, 3, [2, 3]);
+          // Server 2 may get the stray txns, and then needs a snapshot. So the quorum must not depend on it.
+          await startLedBy(servers, 3, [1, 3]);
+          await servers.start(2);
           await writeSome(apache, 5);
-          await servers.start(1);
-          // Server 2 may have noticed a wrong digest, and then have asked for a snapshot.
           expect(stray in await expectSameTrees(servers, { digests: false })).toBe(false);
         }),
     );
