@@ -124,6 +124,9 @@ for (const { flavor: writer, compression } of writers) {
 test("every server drops an incomplete last record", async () => {
   const writer = target;
   const { directory, left } = await write(writer);
+  // A crash tears only a txn that is not durable yet. Remove the files that may show that this one was.
+  for (const snapshot of listFiles(directory, "snapshot.").slice(1)) rmSync(snapshot);
+  rmSync(join(directory, "version-2", ".zoon.epochs"), { force: true });
   const logs = listFiles(directory, "log.");
   const measureRecords = (log: string) => readFileSync(log).findLastIndex((byte) => byte !== 0) + 1;
   // The server may have been killed before the first record of a new log.
