@@ -175,7 +175,7 @@ export class LogFileReader {
       if (!this.#isDamage(problem, behind)) {
         if (problem !== "end") {
           this.#options.logger.warn(
-            "A txn log ends with a partial write left by a crash: the write was never acknowledged",
+            "A txn log ends with a partial write left by a crash",
             {
               file: this.path,
               offset,

@@ -42,8 +42,7 @@ function refusal(disk: MemoryDisk, fromZxid = 0): CorruptLogError {
   throw new Error("nothing was refused");
 }
 
-const interrupted =
-  "warn A txn log ends with a partial write left by a crash: the write was never acknowledged";
+const interrupted = "warn A txn log ends with a partial write left by a crash";
 
 const lengthOf = (zxid: number) => record(entryFor(zxid)).length;
 
@@ -189,7 +188,7 @@ describe("an entry that lacks a disk sector", () => {
     return bytes;
   }
 
-  test("ends the log: it was never acknowledged", () => {
+  test("ends the log", () => {
     const logger = new RecordedLogger();
     for (let hole = 0; hole <= 6; hole++) {
       expect(readZxids(diskWith({ "log.1": holed((sector) => sector === hole) }), 0, logger)).toEqual([1]);
