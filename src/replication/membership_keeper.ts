@@ -317,7 +317,11 @@ export class MembershipKeeper {
 
   #logError(error: Error | null): void {
     if (error === null) return;
-    this.#logger.error("The new membership cannot be written to disk", { error: error.message });
+    this.#logger.error("The new membership cannot be written to disk", {
+      error: error.message,
+      remedy:
+        "the server must be able to replace zoo.cfg, and to create files beside it. In a container, mount its directory, not the single file",
+    });
   }
 }
 
