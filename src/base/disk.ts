@@ -1,7 +1,8 @@
-/**
- * The errors that Zoon tells apart, by errno's names. Those that an operator can correct have an explanation.
- */
-const reasons = {
+/** Why a disk call failed: the name of the errno, such as ENOSPC; UNKNOWN if there is none. */
+export type DiskErrorCode = Uppercase<string>;
+
+/** Explanations of the errors that an operator can correct. */
+const reasons: Readonly<Record<DiskErrorCode, string | undefined>> = {
   ENOENT: "there is no such file or directory",
   EACCES: "permission denied",
   EPERM: "permission denied",
@@ -13,18 +14,11 @@ const reasons = {
   EISDIR: "it is a directory, not a file",
   EMFILE: "too many files are open",
   EEXIST: "the path already exists, possibly as a dangling symlink",
-  EINVAL: undefined,
-  ENOTSUP: undefined,
-  EIO: undefined,
+  ELOOP: "the path has too many symbolic links",
+  ENAMETOOLONG: "the name is too long",
+  EBUSY: "the file or its target is in use, or is a mount point",
+  ESTALE: "the network file system has a stale file handle",
 };
-
-/** Why a disk call failed. */
-export type DiskErrorCode = keyof typeof reasons;
-
-/** @returns The error code for an errno name. Errors that Zoon does not distinguish map to EIO. */
-export function toDiskErrorCode(name = "EIO"): DiskErrorCode {
-  return Object.hasOwn(reasons, name) ? name as DiskErrorCode : "EIO";
-}
 
 /** A disk call failed. This is not a bug in Zoon, so it must always be handled. */
 export class DiskError extends Error {
@@ -50,6 +44,15 @@ export class DiskError extends Error {
 export function describeDiskError(code: DiskErrorCode): string {
   const text = reasons[code];
   return text === undefined ? code : `${text} (${code})`;
+}
+
+/** @returns What an operator can do about a disk error that has stopped a server's start. */
+export function adviseOnDiskError(error: DiskError): string {
+  if (isDiskFull(error)) return "Free some space, and try again";
+  if (["EACCES", "EPERM", "EROFS"].includes(error.code)) {
+    return "The user who runs the server must be able to write there";
+  }
+  return "Try again. If the error stays, check the path, its mount and the system's log (dmesg)";
 }
 
 /** True if the disk is full. The call may succeed when there is room again. */
@@ -175,6 +178,7 @@ export type CallDone = (error: DiskError | null, result?: unknown) => void;
 export interface DiskReader {
   /** Names (not paths) in a directory, in no particular order. */
   list(directory: string): string[];
+  /** False only if the path is known to be missing. If that cannot be found out, the call fails. */
   exists(path: string): boolean;
   /** @returns File length in bytes. */
   sizeOf(path: string): number;

@@ -64,6 +64,6 @@ export class DriveFlush {
 /** @param errno Undefined if the call could not be made. Nothing may count as durable then. */
 function makeFlushError(errno: number | undefined): Error | null {
   if (errno === 0 || (errno !== undefined && unsupported.includes(errno))) return null;
-  const [code] = Object.entries(constants.errno).find(([, number]) => number === errno) ?? ["EIO"];
+  const [code] = Object.entries(constants.errno).find(([, number]) => number === errno) ?? ["UNKNOWN"];
   return Object.assign(new Error(`F_FULLFSYNC failed: ${code}`), { code });
 }

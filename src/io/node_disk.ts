@@ -1,8 +1,8 @@
 import {
   access,
+  accessSync,
   close,
   closeSync,
-  existsSync,
   fdatasync,
   fdatasyncSync,
   fstat,
@@ -35,10 +35,10 @@ import {
   type CallDone,
   type Disk,
   DiskError,
+  type DiskErrorCode,
   type DiskFile,
   type FileCall,
   type OpenMode,
-  toDiskErrorCode,
   type WriteCall,
 } from "../base/disk.ts";
 import { DriveFlush, fullFsync } from "./drive_flush.ts";
@@ -94,7 +94,15 @@ function withDriveFlush(descriptor: number, done: Done): Done {
 /** The machine's file system. */
 export const nodeDisk: Disk = {
   list: (directory) => attempt(directory, verbs.list, () => readdirSync(directory)),
-  exists: (path) => existsSync(path),
+  exists(path) {
+    try {
+      accessSync(path);
+      return true;
+    } catch (error) {
+      if (isMissing(error as Error)) return false;
+      throw makeDiskError(error as Error, path, verbs.exists);
+    }
+  },
   makeDirectory: (path) =>
     attempt(path, verbs.makeDirectory, () => void mkdirSync(path, { recursive: true })),
   open: (path, mode) =>
@@ -131,7 +139,7 @@ function startPathCall(call: Extract<FileCall, { path: string }>, done: Done): v
     case "list":
       return readdir(path, done);
     case "exists":
-      return access(path, (error) => done(null, !error));
+      return access(path, (error) => error && !isMissing(error) ? done(error) : done(null, !error));
     case "sizeOf":
       return stat(path, (error, stats) => done(error, stats?.size));
     case "open":
@@ -298,6 +306,10 @@ function attempt<T>(path: string, what: string, call: () => T): T {
   }
 }
 
+function isMissing({ code }: NodeJS.ErrnoException): boolean {
+  return code === "ENOENT" || code === "ENOTDIR";
+}
+
 function makeDiskError(error: object, path: string, what: string): DiskError {
-  return new DiskError(toDiskErrorCode((error as NodeJS.ErrnoException).code), path, what);
+  return new DiskError((error as { readonly code?: DiskErrorCode }).code ?? "UNKNOWN", path, what);
 }

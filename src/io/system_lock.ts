@@ -54,8 +54,9 @@ function flockDirectory(directory: string): SystemLock {
   let descriptor: number;
   try {
     descriptor = openSync(directory, "r");
-  } catch {
-    // Do not report the error here: the first real use of the directory will.
+  } catch (error) {
+    // A server can use a directory that it may not list.
+    if ((error as NodeJS.ErrnoException).code !== "EACCES") throw error;
     return "unsupported";
   }
   const errno = flock(descriptor, exclusiveAtOnce);

@@ -1,4 +1,4 @@
-import { type AsyncDisk, type Disk, DiskError, isDiskFull } from "../base/disk.ts";
+import { adviseOnDiskError, type AsyncDisk, type Disk, DiskError, isDiskFull } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
 import { DataDirectoryError } from "./errors.ts";
 import { joinPath, parentOf, parseZxidFromName, partialName } from "./file_names.ts";
@@ -66,7 +66,7 @@ function prepareDirectory({ disk, create }: DataDirsOptions, directory: string):
     // With a full disk the server can still serve reads.
     if (isDiskFull(error) && disk.exists(directory)) return;
     throw new DataDirectoryError(
-      `The data directory ${directory} cannot be used: ${error.reason}. The user who runs the server must be able to write there`,
+      `The data directory ${directory} cannot be used: ${error.reason}. ${adviseOnDiskError(error)}`,
     );
   }
 }

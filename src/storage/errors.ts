@@ -88,8 +88,8 @@ export class DataDirectoryError extends Error {
 }
 
 /**
- * True for an error that shows damaged data. Other errors, such as missing permissions, are for the operator
- * to correct.
+ * True for an error that shows damaged data. Of a disk's errors only EIO does. Others may pass, as ESTALE
+ * does, or are for the operator to correct, as missing permissions are.
  */
 export function isDamage(error: unknown): error is RecoveryError | CorruptLogError | DiskError {
   return error instanceof RecoveryError || error instanceof CorruptLogError ||

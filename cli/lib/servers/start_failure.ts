@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { DiskError } from "../../../src/base/disk.ts";
+import { adviseOnDiskError, DiskError } from "../../../src/base/disk.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import { ListenError } from "../../../src/base/network.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
@@ -25,7 +25,7 @@ export function explainStartError(error: unknown, config: ServerConfig): unknown
   }
   if (error instanceof ListenError) return failure(explainListenError(error, config));
   if (error instanceof DiskError) {
-    return failure(`cannot use ${error.path}: ${error.reason}`);
+    return failure(`cannot use ${error.path}: ${error.reason}. ${adviseOnDiskError(error)}`);
   }
   const isDamage = error instanceof CorruptLogError ||
     (error instanceof RecoveryError && !(error instanceof NoDatabaseError));

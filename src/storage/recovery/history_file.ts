@@ -56,11 +56,14 @@ export interface HistoryFile {
   readonly content: StoredHistory | "missing" | "damaged";
 }
 
-/** @returns The contents of `.zoon.epochs` and of its backup copy. */
+/**
+ * @returns The contents of `.zoon.epochs` and of its backup copy.
+ * @throws {DiskError} If a read fails for a reason other than damage.
+ */
 export function readHistoryFiles(disk: DiskReader, directory: string): [HistoryFile, HistoryFile] {
   const read = (name: string): HistoryFile => {
     const path = joinPath(directory, name);
-    const text = ignoreDiskError(() => readText(disk, path));
+    const text = ignoreDiskError(() => readText(disk, path), "EIO");
     return { path, content: text === null ? "missing" : parseHistoryFile(text ?? "") };
   };
   return [read(historyName), read(historyCopyName)];

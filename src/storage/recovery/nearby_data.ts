@@ -139,8 +139,7 @@ export function hasTxns(disk: DiskReader, dirs: DataDirs): boolean {
 
 /** @returns True if a directory has snapshots or logs. */
 function hasData(disk: DiskReader, directory: string): boolean {
-  return disk.exists(directory) &&
-    (hasFilesOfKind(disk, directory, "snapshot") || hasFilesOfKind(disk, directory, "log"));
+  return hasFilesOfKind(disk, directory, "snapshot") || hasFilesOfKind(disk, directory, "log");
 }
 
 /** @returns The names in a directory; an empty list if it cannot be read. */

@@ -16,9 +16,10 @@ import { discardFile, readText, writeAtomically } from "../small_files.ts";
 
 /**
  * @returns The stored zxid; 0 if the file is missing; 1 if it is damaged, since some txn must have existed.
+ * @throws {DiskError} If the file cannot be read for a reason other than damage.
  */
 export function readZxidSeen(disk: DiskReader, dirs: DataDirs): Zxid {
-  const text = ignoreDiskError(() => readText(disk, joinPath(dirs.snapshots, zxidSeenName)));
+  const text = ignoreDiskError(() => readText(disk, joinPath(dirs.snapshots, zxidSeenName)), "EIO");
   if (text === null) return 0;
   return /^[1-9a-f][0-9a-f]{0,13}$/.test(text ?? "")
     ? Math.min(Number.parseInt(text!, 16), Number.MAX_SAFE_INTEGER)

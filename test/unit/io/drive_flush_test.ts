@@ -47,7 +47,7 @@ test.skipIf(process.platform !== "linux")(
     for (const threads of [1, 2]) {
       const failed = new Promise((done) => flush.flushAsync(0, done));
       expect(workers.started.length).toBe(threads);
-      expect(await failed).toMatchObject({ code: "EIO" });
+      expect(await failed).toMatchObject({ code: "UNKNOWN" });
     }
   },
 );

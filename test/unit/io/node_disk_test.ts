@@ -100,10 +100,30 @@ describe("the machine's disk", () => {
     },
   );
 
-  test("errors are told by their names, and unknown ones as EIO", () => {
+  test("a path is missing only if the system says so", async () => {
+    const directory = makeTempDir();
+    nodeDisk.open(`${directory}/file`, "create").close();
+    fs.symlinkSync("loop", `${directory}/loop`);
+    const paths = ["file", "none", "file/below", "loop"].map((name) => `${directory}/${name}`);
+    expect(paths.slice(0, 3).map((path) => nodeDisk.exists(path))).toEqual([true, false, false]);
+    expect(codeOf(() => nodeDisk.exists(paths[3]))).toBe("ELOOP");
+    const later = paths.map((path) =>
+      new Promise((done) => nodeDisk.start({ op: "exists", path }, (error, is) => done(error?.code ?? is)))
+    );
+    expect(await Promise.all(later)).toEqual([true, false, false, "ELOOP"]);
+  });
+
+  test("an error without an errno is not EIO", () => {
+    using _ = spyOn(fs, "readdirSync").mockImplementation(() => {
+      throw new RangeError("Out of memory");
+    });
+    expect(codeOf(() => nodeDisk.list("/"))).toBe("UNKNOWN");
+  });
+
+  test("errors keep their names", () => {
     const directory = makeTempDir();
     expect(codeOf(() => nodeDisk.open(directory, "write"))).toBe("EISDIR");
-    expect(codeOf(() => nodeDisk.open(`${directory}/${"n".repeat(300)}`, "create"))).toBe("EIO");
+    expect(codeOf(() => nodeDisk.open(`${directory}/${"n".repeat(300)}`, "create"))).toBe("ENAMETOOLONG");
     expect(() => nodeDisk.open(`${directory}/none`, "read")).toThrow(
       `opening ${directory}/none: there is no such file or directory (ENOENT)`,
     );

@@ -3,6 +3,7 @@
  * server does not start.
  */
 import { describe, expect, test } from "bun:test";
+import { loadData } from "../../../cli/lib/kit/files/load_data.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { compareHistories } from "../../../src/consensus/history.ts";
@@ -11,10 +12,11 @@ import { computeFingerprint, readHistoryFiles } from "../../../src/storage/recov
 import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { RecoveryError } from "../../../src/storage/errors.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
+import { load } from "../../kit/load_config.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { create, entryOf, makeTree } from "../../kit/txns.ts";
 import { ManualClock } from "../../kit/manual_clock.ts";
-import { closeDatabase, logTxns, openDatabase, saveEpoch, truncate } from "../../kit/databases.ts";
+import { closeDatabase, emptyDisk, logTxns, openDatabase, saveEpoch, truncate } from "../../kit/databases.ts";
 import { dirs, join, pathFor, record, recoverFrom, writeSnapshotNow } from "../../kit/log_files.ts";
 
 const epochs = [[1, 2, 3], [1, 2, 3, 4]].map((counters, at) =>
@@ -91,6 +93,44 @@ function diskWith(files: Readonly<Record<string, string>> = {}): MemoryDisk {
   }
   return disk;
 }
+
+describe("an error other than EIO is no damage", () => {
+  const names = [
+    "snapshot.0",
+    "log.100000001",
+    "log.200000001",
+    "acceptedEpoch",
+    "currentEpoch",
+    ".zoon.epochs",
+    "epochHistory",
+  ];
+
+  test.each(names)("in %s, it ends the start, and the next start has all data", (name) => {
+    const disk = diskWith();
+    closeDatabase(openDatabase(disk));
+    const before = disk.list(dirs.snapshots);
+    for (const operation of ["open", "read"]) {
+      disk.fault = (call) => call.operation === operation && call.path === pathOf(name) ? "ESTALE" : null;
+      expect(() => openDatabase(disk)).toThrow(`${name}: the network file system has a stale file handle`);
+      expect(() => loadData(load({ cfg: "dataDir=/data\nclientPort=2181" }).config, dirs, undefined, disk))
+        .toThrow("ESTALE");
+    }
+    disk.fault = null;
+    expect(disk.list(dirs.snapshots)).toEqual(before);
+    expect(openDatabase(disk).database.summary).toMatchObject({
+      state: "whole",
+      zxid: last,
+      isAcceptedKnown: true,
+    });
+  });
+
+  test("in .zoon.heard, it ends the start of an empty member", () => {
+    const disk = emptyDisk();
+    disk.put(pathOf(".zoon.heard"), text("5"));
+    disk.fault = ({ path }) => path === pathOf(".zoon.heard") ? "ESTALE" : null;
+    expect(() => openDatabase(disk)).toThrow("ESTALE");
+  });
+});
 
 describe("damaged epoch files", () => {
   test("leave the accepted epoch unknown at every start, until the server has followed a leader", () => {

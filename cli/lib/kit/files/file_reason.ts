@@ -1,4 +1,4 @@
-import { DiskError, type DiskErrorCode } from "../../../../src/base/disk.ts";
+import { describeDiskError, DiskError, type DiskErrorCode } from "../../../../src/base/disk.ts";
 
 /** System calls on an open file. Their errors have no path. */
 const callsWithoutPath: ReadonlySet<string | undefined> = new Set(["read", "write", "fsync", "ftruncate"]);
@@ -8,8 +8,9 @@ export function describeFileSystemError(error: unknown): string | undefined {
   if (error instanceof DiskError) return error.reason;
   const { code, path, syscall } = error as NodeJS.ErrnoException;
   if (code === undefined || !path && !callsWithoutPath.has(syscall)) return undefined;
-  const { reason } = new DiskError(code as DiskErrorCode, "", "");
-  return reason === code ? undefined : reason;
+  const reason = describeDiskError(code as DiskErrorCode);
+  // Without a path, an error that has no explanation may be that of a socket or a pipe.
+  return reason === code && !path ? undefined : reason;
 }
 
 /** Like {@link describeFileSystemError}, but returns the message of any other error. */

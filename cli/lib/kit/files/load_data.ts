@@ -2,6 +2,7 @@ import { type AsyncDisk, DiskError } from "../../../../src/base/disk.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import type { ServerConfig } from "../../../../src/config/server_config.ts";
 import type { DataDirs } from "../../../../src/storage/data_dirs.ts";
+import { isDamage } from "../../../../src/storage/errors.ts";
 import { joinPath } from "../../../../src/storage/file_names.ts";
 import { inspect } from "../../../../src/storage/recovery/inspect.ts";
 import type { DataVerdict, HistoryVerdict } from "../../../../src/storage/recovery/verdict.ts";
@@ -20,7 +21,8 @@ export function dataDirsOf({ storage: { dataDir, dataLogDir } }: ServerConfig): 
 /**
  * Loads a server's data as its next start would. Changes nothing, so that the server may run.
  *
- * @returns The data, or why it cannot be loaded.
+ * @returns The data, or what is damaged or missing.
+ * @throws {DiskError} If a file cannot be read for another reason, which says nothing about the data.
  */
 export function loadData(
   config: ServerConfig,
@@ -43,7 +45,7 @@ export function loadData(
       onVerdict?.(verdict, history);
       return verdict.state === "damaged" ? { problem: verdict.problems[0] } : tree;
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
+      if (!(error instanceof DiskError) || (error.code !== "ENOENT" && !isDamage(error))) throw error;
       if (error.code !== "ENOENT" || tries === triesMax) return { problem: `${error.path}: ${error.reason}` };
     }
   }
