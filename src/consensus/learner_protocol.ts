@@ -105,8 +105,13 @@ export interface LearnerProtocolEffects {
   sendInfo(acceptedEpoch: number): void;
   /** Called with the configuration that came with NEWLEADER. */
   onLeaderConfig(text: string): void;
-  /** The leader has its quorum: clients may be served. */
-  serve(epoch: number): void;
+  /**
+   * The leader has its quorum: clients may be served.
+   *
+   * @param committedZxid The newest txn that was committed between NEWLEADER and UPTODATE; 0 if none was.
+   *   These txns are passed on next. An Apache leader's snapshot may have parts of them.
+   */
+  serve(epoch: number, committedZxid: Zxid): void;
   /** Called for each proposal. The host logs it, and acks it once it is durable. */
   onProposal(entry: LoggedEntry): void;
   /** The oldest outstanding proposal is committed. */
@@ -443,7 +448,7 @@ export class LearnerProtocol {
     this.#phase = "broadcast";
     const proposed = this.#proposed.splice(0);
     const committed = this.#committed;
-    this.#effects.serve(this.#epoch);
+    this.#effects.serve(this.#epoch, proposed[committed - 1]?.zxid ?? 0);
     this.#sync.sendAck(makeZxid(this.#epoch, 0));
     for (const [index, entry] of proposed.entries()) {
       if (this.#options.isObserver) {

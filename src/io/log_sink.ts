@@ -157,6 +157,7 @@ export class LineWriter {
   #writing: Uint8Array | undefined;
   #dropped = 0;
   #broken = false;
+  #isExiting = false;
   #drained: (() => void)[] = [];
 
   /** @param onFailure Gets the error of a failed write. No later line is written. */
@@ -173,7 +174,8 @@ export class LineWriter {
       return;
     }
     this.#push(line);
-    if (this.#writing === undefined) this.#writeWaiting();
+    if (this.#isExiting) this.writeWaitingNow();
+    else if (this.#writing === undefined) this.#writeWaiting();
   }
 
   /** Resolves when all lines so far are written, or the descriptor is closed. */
@@ -182,8 +184,9 @@ export class LineWriter {
     return new Promise((resolve) => this.#drained.push(resolve));
   }
 
-  /** Writes the waiting lines, and blocks until done. Used when the process exits. */
+  /** Writes the waiting lines, and blocks until done. Used when the process exits: later lines block, too. */
   writeWaitingNow(): void {
+    this.#isExiting = true;
     let rest = this.#takeWaiting();
     try {
       while (rest.length > 0) rest = rest.subarray(this.#file.writeNow(rest));

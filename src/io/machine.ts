@@ -53,5 +53,13 @@ export function createMachineEnvironment(
     lockHolder: processIdentity,
     makeStore: (ownerRules) => new ZnodeStore({ ownerRules, random }),
     packerFor,
+    halt(error) {
+      // During the exit, the logger writes a line before it returns.
+      process.on(
+        "exit",
+        () => logger.error("The server is stopping because of an error", { error: error.message }),
+      );
+      return process.exit(1);
+    },
   };
 }

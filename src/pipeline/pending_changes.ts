@@ -391,7 +391,9 @@ export class PendingChanges {
    * @returns The CRC of the znode's path and data. It comes from the tree unless a pending txn sets the data.
    */
   #contentCrcOf(znode: PendingZnode): number {
-    return znode.contentCrc ??= this.#tree.store.contentCrcOf(znode.ref);
+    if (znode.contentCrc !== null) return znode.contentCrc;
+    this.#tree.verify(znode.ref);
+    return znode.contentCrc = this.#tree.store.contentCrcOf(znode.ref);
   }
 
   #insert(znode: PendingZnode): void {

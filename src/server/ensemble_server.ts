@@ -52,7 +52,6 @@ export class EnsembleServer implements RunningServer {
       },
       ensembleStatus: () => ({ ...this.#replica.status, failedLookups: this.#names?.failed }),
       onTurnEnd: () => this.#replica.onTurnEnd(),
-      onDigestMismatch: () => this.#replica.replaceWrongData(),
       onFatal,
     });
     this.admin = makeAdminOptions(core);

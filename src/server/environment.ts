@@ -89,6 +89,10 @@ export interface ServerEnvironment {
   readonly onRole?: (mode: ServerMode | null) => void;
   /** Gets an event for each step of the server, for tests. */
   readonly trace?: Trace;
+  /** Gets the tree that serves clients, for tests. */
+  readonly onTree?: (tree: DataTree) => void;
+  /** Ends the process at once, so that it writes and sends nothing more. Default: throws the error. */
+  readonly halt?: (error: Error) => never;
   absolutePath(path: string): string;
   makeStore(rules: OwnerRules): ZnodeStore;
   /** @returns The compressor for snapshots; null for none. */

@@ -49,8 +49,6 @@ export interface ServerCoreOptions {
   readonly databaseUser?: DatabaseEffects;
   /** Absent for a standalone server. */
   ensembleStatus?(): EnsembleStatus;
-  /** The tree's digest differs from that of a txn. Called after each check that finds a new difference. */
-  onDigestMismatch?(): void;
   /** Called when all input of this event-loop turn has been handled. */
   onTurnEnd?(): void;
   /** Called on an error that the process cannot survive. */
@@ -100,6 +98,7 @@ export class ServerCore {
       emulate353Ttl: config.tree.emulate353Ttl,
     };
     this.tree = this.makeTree(this.metrics);
+    world.onTree?.(this.tree);
     const usualBudget = memoryBudget(world.memoryBytes, config);
     const budget = this.budget = world.changeBudget?.(usualBudget) ?? usualBudget;
     world.limitGarbage?.(budget);
@@ -191,6 +190,7 @@ export class ServerCore {
       logger: world.logger,
       traffic: metrics?.traffic,
       ttlCounts: metrics?.ttlZnodes,
+      halt: world.halt,
     });
   }
 
@@ -255,13 +255,7 @@ export class ServerCore {
 
   /** @returns The tasks of all processes that have a tree, workers included. */
   commonTasks(): PeriodicTask[] {
-    let knownMismatches = 0;
-    const checkDigest = () => {
-      const before = knownMismatches;
-      knownMismatches = this.tree.digestMismatches;
-      if (knownMismatches > before) this.#options.onDigestMismatch?.();
-    };
-    return [{ everyMs: digestCheckMs, run: checkDigest }];
+    return [{ everyMs: digestCheckMs, run: () => this.tree.digestAudit.compareNewest() }];
   }
 
   /** Closes the client ports and stops the periodic tasks before the process exits. */

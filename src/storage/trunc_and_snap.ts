@@ -138,8 +138,10 @@ export class TruncAndSnap {
 
   /** Replaces the files with the tree that came from a leader. */
   *replace(old: OldData, leader: LeaderData): DiskWork {
-    const { dirs, tree: { lastProcessedZxid: zxid }, log, committedLog, trace } = this.#options;
-    const moved = this.#makeMovedFiles(isRedundant(old, leader));
+    const { dirs, tree: { lastProcessedZxid: zxid, digestMismatches }, log, committedLog, trace } =
+      this.#options;
+    // After a mismatch, the old files may be the only ones with the right znodes.
+    const moved = this.#makeMovedFiles(digestMismatches === 0 && isRedundant(old, leader));
     const received = old.damage === null && !leader.replaces
       ? yield* this.#replaceValidData(leader, moved)
       : yield* this.#replaceInvalidData(old, leader, moved);

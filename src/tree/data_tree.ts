@@ -51,21 +51,23 @@ export class DataTree {
    * @param options.store Must be empty. It gets the znodes of every tree: /zookeeper, /zookeeper/quota and
    *   /zookeeper/config.
    * @param options.digestEnabled Compute and compare the tree digest (`digest.enabled`).
+   * @param options.halt Called if a znode has changed in memory without a txn. Default: throws the error.
    */
   constructor(
-    { store, digestEnabled, logger, traffic = new TreeTraffic(), ttlCounts }: {
+    { store, digestEnabled, logger, traffic = new TreeTraffic(), ttlCounts, halt = throwError }: {
       readonly store: ZnodeStore;
       readonly digestEnabled: boolean;
       readonly logger: Logger;
       readonly traffic?: TreeTraffic;
       readonly ttlCounts?: TtlCounts;
+      readonly halt?: (error: Error) => never;
     },
   ) {
     assert(store.size === 1, "a new tree has an empty store");
     this.store = store;
     this.digestEnabled = digestEnabled;
     this.traffic = traffic;
-    this.#derived = new DerivedState(store, digestEnabled, logger, traffic, ttlCounts);
+    this.#derived = new DerivedState(store, digestEnabled, logger, traffic, halt, ttlCounts);
     this.namespaces = this.#derived.namespaces;
     this.ephemerals = this.#derived.ephemerals;
     this.quotas = this.#derived.quotas;
@@ -103,6 +105,11 @@ export class DataTree {
   /** @returns The znode's contribution to the tree digest: a CRC32, as an int32. */
   digestOf(ref: ZnodeRef): number {
     return this.#derived.digest.of(ref);
+  }
+
+  /** Halts if the znode has changed in memory without a txn. See `TreeDigest.verify`. */
+  verify(ref: ZnodeRef): void {
+    this.#derived.verify(ref);
   }
 
   isEphemeral(ref: ZnodeRef): boolean {
@@ -157,10 +164,11 @@ export class DataTree {
   /** Leaves only an empty root, so that a snapshot can be loaded. No snapshot may be in progress. */
   beginLoad(): void {
     assert(!this.#derived.hasWalkers, "a tree is not loaded while a snapshot of it is written");
+    // The audit comes first: it compares the old znodes once more.
+    this.digestAudit.clear();
     this.store.clear();
     this.acls.clear();
     this.sessions.clear();
-    this.digestAudit.clear();
     this.#derived.clear();
     this.lastProcessedZxid = 0;
   }
@@ -212,7 +220,7 @@ export class DataTree {
     this.ensureConfigZnode();
     const ref = this.store.findPath("/zookeeper/config");
     const bytes = textEncoder.encode(text);
-    this.#derived.beforeChange(ref);
+    this.#derived.beforeDataChange(ref);
     this.store.setData(ref, bytes, 0, bytes.length);
     this.store.setModified(ref, -1, version, timeMs);
   }
@@ -238,4 +246,8 @@ export class DataTree {
     this.#derived.onChanged(ref);
     return ref;
   }
+}
+
+function throwError(error: Error): never {
+  throw error;
 }

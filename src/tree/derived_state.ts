@@ -25,8 +25,8 @@ export interface TreeWalker {
  * What is derived from the znodes and changes with them: the digest, quota usage, the ephemerals of each
  * session, and containers and TTL znodes. It also tells {@link TreeWalker}s.
  *
- * To change a znode in the store, call {@link beforeChange}, make the change, and then call {@link onChanged}
- * or {@link onDataChanged}.
+ * To change a znode in the store, call {@link beforeChange}, make the change, and call {@link onChanged}.
+ * To replace its data, call {@link beforeDataChange} and {@link onDataChanged} instead.
  */
 export class DerivedState {
   readonly digest: TreeDigest;
@@ -46,13 +46,14 @@ export class DerivedState {
     digestEnabled: boolean,
     logger: Logger,
     traffic: TreeTraffic,
+    halt: (error: Error) => never,
     ttlCounts?: TtlCounts,
   ) {
     this.#ttlCounts = ttlCounts;
     this.#store = store;
     this.#digestEnabled = digestEnabled;
-    this.digest = new TreeDigest(store);
-    this.quotas = new Quotas(store, logger, (ref) => this.beforeChange(ref));
+    this.digest = new TreeDigest(store, halt);
+    this.quotas = new Quotas(store, logger, (ref) => this.beforeDataChange(ref));
     this.ephemerals = new EphemeralIndex(store);
     this.reapable = new ReapableIndex(store);
     this.namespaces = new Namespaces(store, traffic);
@@ -102,8 +103,19 @@ export class DerivedState {
     this.highCounters.trackIfHigh(ref, this.#store.cversionOf(ref));
   }
 
-  /** Data, ACL or stat of a znode are about to change. */
+  /** See {@link TreeDigest.verify}. */
+  verify(ref: ZnodeRef): void {
+    if (this.#digestEnabled) this.digest.verify(ref);
+  }
+
+  /** ACL or stat of a znode are about to change. */
   beforeChange(ref: ZnodeRef): void {
+    this.verify(ref);
+    this.beforeDataChange(ref);
+  }
+
+  /** The data of a znode is about to be replaced. To verify the old data would slow every write down. */
+  beforeDataChange(ref: ZnodeRef): void {
     for (let index = 0; index < this.#walkers.length; index++) this.#walkers[index].beforeChange(ref);
   }
 

@@ -15,12 +15,18 @@ export interface ZxidDigest {
   readonly digest: bigint;
 }
 
+/** A digest in a txn or snapshot that differed from the tree's. */
+export interface DigestMismatch {
+  readonly zxid: Zxid;
+  readonly expected: bigint;
+}
+
 const historyInterval = 128;
 const historyLength = 1024;
 
 /**
  * Compares the tree's digest with those in txns and snapshots. Differences are counted and logged
- * (DataTree.compareDigest).
+ * (DataTree.compareDigest). Nothing else follows from one, as it does not say which side is wrong.
  *
  * The digest is compared once a second, not after each txn. That is enough: a difference persists, unless the
  * wrong znode is overwritten or deleted.
@@ -37,14 +43,15 @@ export class DigestAudit {
    */
   #isReported = false;
   #agreedZxid: Zxid = -1;
-  /** The newest txn whose digest differed from the tree's; -1 if a later txn's digest matched. */
-  #contradictedZxid: Zxid = -1;
+  #contradiction: DigestMismatch | null = null;
   readonly #digest: TreeDigest;
   readonly #logger: Logger;
   /** The digest stored in the loaded snapshot, kept until replay reaches its zxid. */
   #awaited: ZxidDigest | null = null;
   /** True while mismatches are ignored: see {@link ignoreMismatchesUntilMatch}. */
   #awaitsMatch = false;
+  /** Mismatches of earlier txns are ignored: see {@link onLeaderSnapshot}. */
+  #completeZxid: Zxid = 0;
   /**
    * The newest txn, 0 for none since the tree was created or loaded; its digest, and whether that was
    * compared.
@@ -80,13 +87,10 @@ export class DigestAudit {
     return this.#agreedZxid;
   }
 
-  /**
-   * The newest txn whose digest could be compared, if it differed from the tree's; null if it agreed, or
-   * there is none.
-   */
-  get contradiction(): { readonly zxid: Zxid; readonly agreedZxid: Zxid } | null {
+  /** The newest digest that could be compared, if it differed from the tree's; else null. */
+  get contradiction(): DigestMismatch | null {
     this.compareNewest();
-    return this.#contradictedZxid < 0 ? null : { zxid: this.#contradictedZxid, agreedZxid: this.#agreedZxid };
+    return this.#contradiction;
   }
 
   /** The digests of every 128th zxid, for the `hash` command: the newest 1024, oldest first. */
@@ -115,9 +119,21 @@ export class DigestAudit {
   }
 
   /**
-   * Differences do not count until a txn's digest matches. Either the tree came from a leader, without a
-   * digest and with parts of later txns, or the leader is known to write wrong digests.
+   * The tree came from a leader, without a digest and with parts of later txns. Differences do not count
+   * until a digest matches, or {@link expectCompleteAt} ends that.
    */
+  onLeaderSnapshot(): void {
+    this.#completeZxid = Infinity;
+  }
+
+  /** A leader's snapshot has no parts of txns after `zxid`, so differences count from that txn on. */
+  expectCompleteAt(zxid: Zxid): void {
+    if (this.#completeZxid === 0) return;
+    this.#completeZxid = zxid;
+    this.#judgeNewest();
+  }
+
+  /** Differences do not count until a txn's digest matches: the leader is known to write wrong digests. */
   ignoreMismatchesUntilMatch(): void {
     this.#awaitsMatch = true;
   }
@@ -131,7 +147,8 @@ export class DigestAudit {
     this.#isLookedAt = false;
     const isOfHistory = zxid % historyInterval === 0;
     const isLikely = version === digestVersion && this.#mismatches === 0;
-    if (this.#awaited !== null || this.#awaitsMatch || (isOfHistory && !isLikely)) this.compareNewest();
+    const isWaiting = this.#awaited !== null || this.#awaitsMatch || this.#completeZxid > 0;
+    if (isWaiting || (isOfHistory && !isLikely)) this.compareNewest();
     else if (isOfHistory) {
       this.#addToHistory(zxid, high, low);
       this.#unproven++;
@@ -146,19 +163,27 @@ export class DigestAudit {
     if (this.#awaited !== null) this.#checkSnapshotDigest(zxid);
     if (this.#awaited !== null) return;
     const { high, low } = this.#digest;
-    const agrees = this.#version === digestVersion && high === this.#high && low === this.#low;
-    if (!agrees) { for (; this.#unproven > 0; this.#unproven--) this.#history.pop(); }
+    if (!this.#judgeNewest()) { for (; this.#unproven > 0; this.#unproven--) this.#history.pop(); }
     const isRemembered = this.#unproven > 0 && this.#history.at(this.#history.length - 1)!.zxid === zxid;
     this.#unproven = 0;
     if (zxid % historyInterval === 0 && !isRemembered) this.#addToHistory(zxid, high, low);
-    if (agrees) {
+  }
+
+  /** Reports a difference from the newest txn's digest. @returns True if that digest matches the tree's. */
+  #judgeNewest(): boolean {
+    const zxid = this.#zxid;
+    if (zxid >= this.#completeZxid) this.#completeZxid = 0;
+    if (this.#version !== digestVersion) return false;
+    if (this.#digest.high === this.#high && this.#digest.low === this.#low) {
       this.#awaitsMatch = false;
+      this.#completeZxid = 0;
       this.#agreedZxid = zxid;
-      this.#contradictedZxid = -1;
-    } else if (this.#version === digestVersion && !this.#awaitsMatch) {
-      this.#contradictedZxid = zxid;
-      this.#report(zxid, int64FromHalves(this.#high, this.#low));
+      this.#contradiction = null;
+      return true;
     }
+    const isExcused = this.#awaitsMatch || this.#completeZxid > 0;
+    if (!isExcused) this.#report(zxid, int64FromHalves(this.#high, this.#low));
+    return false;
   }
 
   /** Writes {@link recorded} as in snapshots: zxid, version, digest; zeros before the first txn. */
@@ -169,14 +194,17 @@ export class DigestAudit {
     writer.long(recorded?.digest ?? 0n);
   }
 
+  /** Forgets all but the number of {@link mismatches}. */
   clear(): void {
+    this.compareNewest();
     this.#isReported = false;
     this.#awaited = null;
     this.#awaitsMatch = false;
+    this.#completeZxid = 0;
     this.#zxid = 0;
-    this.#isLookedAt = true;
+    this.#version = 0;
     this.#agreedZxid = -1;
-    this.#contradictedZxid = -1;
+    this.#contradiction = null;
     this.#history.clear();
     this.#unproven = 0;
   }
@@ -198,6 +226,7 @@ export class DigestAudit {
   }
 
   #report(zxid: Zxid, expected: bigint): void {
+    this.#contradiction = { zxid, expected };
     this.#mismatches++;
     if (this.#isReported) return;
     this.#isReported = true;
@@ -206,6 +235,8 @@ export class DigestAudit {
       agreed: this.#agreedZxid < 0 ? "never" : `0x${zxidToHex(this.#agreedZxid)}`,
       expected,
       actual: this.#digest.value,
+      remedy:
+        "this server may be the one that is right. Compare the data before you delete any: see zoon guide damage",
     });
   }
 }

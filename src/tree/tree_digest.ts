@@ -7,6 +7,18 @@ import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 const staleMax = 2048;
 const initialWords = 8;
 
+/** A znode in memory has changed, although no txn has changed it. */
+export class MemoryError extends Error {
+  override name = "MemoryError";
+
+  constructor(path: string) {
+    super(
+      `The znode ${path} has changed in memory without a txn, so this machine's memory may be faulty. ` +
+        "Test the memory. The next start loads the znode from the files",
+    );
+  }
+}
+
 /**
  * The digest of a tree. A changed znode is only noted as stale, and is hashed when the digest is read.
  * So one that was set many times in between is hashed once. To compute the digest after each txn would take
@@ -14,6 +26,7 @@ const initialWords = 8;
  */
 export class TreeDigest {
   readonly #store: ZnodeStore;
+  readonly #halt: (error: MemoryError) => never;
   readonly #sum = new DigestSum();
   /** Each znode's contribution to the sum; 0 while the znode is stale. */
   readonly #crcs = new ZnodeNumbers();
@@ -23,8 +36,10 @@ export class TreeDigest {
   readonly #stale = new Int32Array(staleMax);
   #staleCount = 0;
 
-  constructor(store: ZnodeStore) {
+  /** @param halt Called if {@link verify} fails. */
+  constructor(store: ZnodeStore, halt: (error: MemoryError) => never) {
     this.#store = store;
+    this.#halt = halt;
   }
 
   /** High half of the digest, as an int32. */
@@ -49,6 +64,15 @@ export class TreeDigest {
   of(ref: ZnodeRef): number {
     if (this.#isStale(ref)) this.#hashAndAdd(ref);
     return this.#crcs.of(ref);
+  }
+
+  /**
+   * Halts if the znode differs from its CRC. A snapshot or a new CRC would otherwise make the wrong bytes
+   * look right. A stale znode has no CRC, and passes.
+   */
+  verify(ref: ZnodeRef): void {
+    if (this.#isStale(ref) || this.#store.digestOf(ref) === this.#crcs.of(ref)) return;
+    this.#halt(new MemoryError(this.#store.pathOf(ref)));
   }
 
   /** Marks a new or changed znode as stale, so that it is hashed later. */

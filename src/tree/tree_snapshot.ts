@@ -93,6 +93,8 @@ export class TreeSnapshotCursor implements TreeWalker {
       if (writer.length + skippedBytes >= enough) return false;
       const ref = this.#next;
       if (this.isNew(ref)) {
+        // A wrong czxid would make an old znode look new.
+        this.tree.verify(ref);
         // Skip the whole subtree: the descendants of a new znode are new, too.
         this.#next = this.#findNextAfterSubtree(ref);
         skippedBytes += skipCostBytes;
@@ -139,6 +141,7 @@ export class TreeSnapshotCursor implements TreeWalker {
 
   protected writeZnode(writer: JuteWriter, ref: ZnodeRef): void {
     const store = this.tree.store;
+    this.tree.verify(ref);
     if (ref === store.root) writer.string("");
     else store.writePath(ref, writer);
     store.writeData(ref, writer);

@@ -262,8 +262,8 @@ export class TxnApplier {
     const store = this.#store;
     const parent = store.findParent(bytes, path, pathLength);
     if (parent === noZnode) return ErrorCode.noNode;
+    this.#derived.beforeChange(parent);
     if (this.#zxid > store.pzxidOf(parent)) {
-      this.#derived.beforeChange(parent);
       store.setPzxid(parent, this.#zxid);
       this.#derived.onChanged(parent);
     }
@@ -298,7 +298,7 @@ export class TxnApplier {
     const ref = store.find(bytes, path, pathLength);
     if (ref === noZnode) return ErrorCode.noNode;
     const growth = Math.max(dataLength, 0) - Math.max(store.dataLengthOf(ref), 0);
-    this.#derived.beforeChange(ref);
+    this.#derived.beforeDataChange(ref);
     store.setData(ref, bytes, data, dataLength);
     store.setModified(ref, version, this.#zxid, this.#timeMs);
     this.#derived.onDataChanged(ref, growth);
@@ -374,9 +374,9 @@ export class TxnApplier {
     const cversion = parentCversion === -1 ? (now + 1) | 0 : parentCversion;
     // Apache and Zoon before 0.3 let the counter wrap in the txn and in its digest, but not in the tree.
     if (cversion < 0) this.#digestAudit?.ignoreMismatchesUntilMatch();
+    this.#derived.beforeChange(parent);
     if (cversion <= now) return;
     this.#derived.highCounters.trackIfHigh(parent, cversion);
-    this.#derived.beforeChange(parent);
     store.setCversion(parent, cversion);
     store.setPzxid(parent, this.#zxid);
     this.#derived.onChanged(parent);

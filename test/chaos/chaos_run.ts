@@ -3,7 +3,7 @@
  * again within a time limit, and the replies to clients are checked. The next round starts with the data and
  * logs of this one.
  */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
@@ -205,6 +205,7 @@ export class ChaosRun {
 
     const healed = await this.#heal(this.#healBoundMs());
     const verdict = healed ? await this.#check(recording, clients, layout) : [];
+    this.#checkDigests();
     this.#count(recording);
     if (healed) this.#report.elections += await this.#epoch() - epochBefore;
     if (verdict.length > 0) {
@@ -324,6 +325,16 @@ export class ChaosRun {
       this.#fail(property, `${found.length} times, first: ${found[0].message}`);
     }
     return violations;
+  }
+
+  /** The logs also cover workers and killed processes. An Apache leader can cause a mismatch by itself. */
+  #checkDigests(): void {
+    const isAllZoon = this.#options.flavors.every((flavor) => flavor === "zoon");
+    const alarm = isAllZoon ? /Digest mismatch.*|has changed in memory.*/ : /has changed in memory.*/;
+    for (const { id, logFile } of this.#ensemble.members) {
+      const found = alarm.exec(readFileSync(logFile, "latin1"));
+      if (found !== null) this.#fail("digests match", `server ${id} has logged: ${found[0]}`);
+    }
   }
 
   /** Old snapshots and logs were judged. In a long run they would fill the disk. */

@@ -8,6 +8,7 @@ import { startPrepared } from "../conformance/settings.ts";
 import type { Flavor, RunningServer } from "../kit/server.ts";
 import { compare, describe, type Side } from "./compare.ts";
 import { askFlavor, flavors } from "../interop/target.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 
 const help = `Usage: npm run test:differential -- [--seed N] [--requests N] [--a SERVER] [--b SERVER]
 
@@ -46,6 +47,8 @@ if (!Number.isSafeInteger(seed) || !Number.isSafeInteger(requests) || requests <
 
 /** Keeps servers from deleting containers and TTL znodes during a run. */
 const calm = { "znode.container.checkIntervalMs": "86400000" };
+/** Zoon checks each znode in memory before it enters a snapshot. */
+const frequentSnapshots = { snapCount: "1000" };
 
 // exit() also stops the servers that were started here.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(130));
@@ -55,7 +58,7 @@ const started: RunningServer[] = [];
 async function sideOf(spec: string): Promise<Side> {
   if (flavors.includes(spec as Flavor)) {
     if (spec === "zoon") buildHere();
-    const server = await startPrepared(spec as Flavor, { properties: calm });
+    const server = await startPrepared(spec as Flavor, { properties: calm, cfg: frequentSnapshots });
     started.push(server);
     return server;
   }
@@ -84,6 +87,10 @@ try {
     },
   });
   for (const [reason, times] of outcome.forgiven) console.log(`forgiven ${times} times: ${reason}`);
+  for (const server of started.filter(({ flavor }) => flavor === "zoon")) {
+    const mismatches = /digest_mismatches_count\t(\d+)/.exec(await fourLetterWord(server, "mntr"))?.[1];
+    if (mismatches !== "0") throw new Error(`Zoon counts ${mismatches} digest mismatches`);
+  }
   if (outcome.difference === undefined) {
     const seconds = ((performance.now() - began) / 1_000).toFixed(1);
     console.log(`equal: ${outcome.requests} requests in ${outcome.windows} windows, ${seconds} s`);

@@ -24,9 +24,9 @@ export function agedTree({ counter = 0, version = 0, zxid = 100 }: Age): DataTre
   applier.apply(create("/old"));
   applier.apply(create("/old/child", { parentCVersion: counter }));
   applier.apply(remove("/old/child"));
+  applier.apply({ type: OpCode.setACL, path: "/old", acl: openAcl, aversion: version });
   // No txn makes a counter negative. The next txn brings the digest up to date.
   if (counter < 0) tree.store.setCversion(tree.store.findPath("/old"), counter);
-  applier.apply({ type: OpCode.setACL, path: "/old", acl: openAcl, aversion: version });
   applier.zxid = zxid - 1;
   applier.apply(setData("/old", "x", version));
   return tree;

@@ -12,13 +12,14 @@ import { epochOf } from "../../src/protocol/zxid.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../../src/server/server.ts";
 import { makeWorkerSupport } from "../../src/workers/worker_hub.ts";
 import { CorruptLogError, DataDirectoryError, RecoveryError } from "../../src/storage/errors.ts";
+import type { DataTree } from "../../src/tree/data_tree.ts";
 import { ZnodeStore } from "../../src/tree/znode_store.ts";
 import type { Chance } from "./chance.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { type DiskTimes, SimDisk } from "./sim_disk.ts";
 import type { SimHost, SimNetwork } from "./sim_network.ts";
 import { type HandshakeFault, withHandshakes } from "./sim_handshakes.ts";
-import { type MachineTime, SimProcess } from "./sim_process.ts";
+import { type MachineTime, ProcessEnded, SimProcess } from "./sim_process.ts";
 import { doorPort, SimWorker } from "./sim_worker.ts";
 
 /** What a {@link SimServer} tells the simulation. */
@@ -87,8 +88,8 @@ export class SimServer {
   zxid = 0;
   process: SimProcess | null = null;
   running: RunningServer | null = null;
-  /** Its present znodes. */
-  store: ZnodeStore | null = null;
+  /** Its present tree. */
+  tree: DataTree | null = null;
   /** Why it cannot start any more; null if it can. */
   refusal: Error | null = null;
   /** While this is true, {@link start} does nothing. */
@@ -118,6 +119,10 @@ export class SimServer {
       return code;
     };
     this.workers = Array.from({ length: parts.workers }, (_, index) => this.#makeWorker(index + 1));
+  }
+
+  get store(): ZnodeStore | null {
+    return this.tree?.store ?? null;
   }
 
   get isOn(): boolean {
@@ -205,7 +210,7 @@ export class SimServer {
     const sockets = network.for(process, this.host);
     const world = {
       ...this.#makeEnvironment(process, (made) => {
-        if (this.process === process) this.store = made;
+        if (this.process === process) this.tree = made;
       }),
       disk: new SimDisk({
         disk: this.disk,
@@ -245,7 +250,7 @@ export class SimServer {
   }
 
   /** What the machine gives to every process of the server. */
-  #makeEnvironment(process: SimProcess, onStore: (store: ZnodeStore) => void) {
+  #makeEnvironment(process: SimProcess, onTree: (tree: DataTree) => void) {
     const { chance } = this.#parts;
     const identity = `${this.id} ${this.#starts}`;
     return {
@@ -267,10 +272,11 @@ export class SimServer {
         identifyDirectory: () => "here",
       },
       absolutePath: (path: string) => path,
-      makeStore: (ownerRules: OwnerRules) => {
-        const made = new ZnodeStore({ ownerRules, random: chance.fork() });
-        onStore(made);
-        return made;
+      makeStore: (ownerRules: OwnerRules) => new ZnodeStore({ ownerRules, random: chance.fork() }),
+      onTree,
+      halt: (error: Error) => {
+        process.onThrown(error);
+        throw new ProcessEnded("the process has halted");
       },
       packerFor: () => null,
       changeBudget: this.#parts.changeBudget,
@@ -286,7 +292,7 @@ export class SimServer {
       network,
       scheduler,
       makeProcess: (onBug) => this.#makeProcess(onBug),
-      makeWorld: (process, onStore) => this.#makeEnvironment(process, onStore),
+      makeWorld: (process, onStore) => this.#makeEnvironment(process, ({ store }) => onStore(store)),
       restartMs: () => chance.exponential(workerRestartMs),
       onTrace: (worker, event) => events.onWorkerTrace(this, worker, event),
       onEnded: (worker) => events.onWorkerEnded(this, worker),

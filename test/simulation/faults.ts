@@ -2,6 +2,8 @@ import type { DiskErrorCode } from "../../src/base/disk.ts";
 import type { TraceEvent } from "../../src/base/trace.ts";
 import { type FaultKind, faultKinds, type Parameters } from "./parameters.ts";
 import { ConfigError } from "../../src/config/config_error.ts";
+import { flipDigest, flipStat, flipValue } from "../kit/bad_memory.ts";
+import { znodesOf } from "./checkers/equal_trees.ts";
 import { sendCrowd } from "./clients/crowd.ts";
 import { DiskDamage } from "./disk_damage.ts";
 import { ports, serverLine } from "./sim_config.ts";
@@ -41,6 +43,8 @@ export class Faults {
   #formerLeader: SimServer | null = null;
   /** They arrive when the next leader is elected, which does not know who has their sessions. */
   readonly #lateWrites: (() => void)[] = [];
+  /** The one machine of the run that has faulty memory. */
+  #withBadMemory: SimServer | undefined;
   #isOver = false;
 
   /** @param tell Called with a text for each fault. */
@@ -184,6 +188,8 @@ export class Faults {
         return this.#slowDisk(server);
       case "crowd":
         return sendCrowd(this.#ensemble, server, this.#chance);
+      case "badMemory":
+        return this.#changeMemory(this.#withBadMemory ??= server);
       case "handOver":
         return this.#ensemble.sendWord(server, server === leader ? "ydld" : "rqld");
       case "busy":
@@ -211,6 +217,29 @@ export class Faults {
     const calls = this.#chance.whole(0, 160);
     if (calls % 2 === 0) server.callsUntilPowerCut = calls;
     else this.#crashesInSync.set(server, (calls - 1) / 2);
+  }
+
+  /** Often that server becomes the leader afterwards, or servers restart. */
+  #changeMemory(server: SimServer): void {
+    if (!server.isServing) return;
+    const chance = this.#chance;
+    const path = chance.pick(
+      [...znodesOf(server.store!).keys()].filter((one) => !one.startsWith("/zookeeper/")),
+    );
+    // A wrong version or counter would get into a leader's txns, as in Apache.
+    const what = chance.pick(["value", "value", "ctime", "mtime", "aversion", "digest"] as const);
+    this.#tell(`server ${server.id} gets a wrong ${what} at ${path}`);
+    this.#ensemble.changeMemory(server, (tree) => {
+      if (what === "value") flipValue(tree, path);
+      else if (what === "digest") flipDigest(tree);
+      else flipStat(tree, path, what);
+    });
+    if (chance.happens(0.3)) this.#ensemble.sendWord(server, "rqld");
+    const { servers } = this.#ensemble;
+    const restarted = chance.pick([[], [], [], [chance.pick(servers)], servers]);
+    this.#lasting(() => {
+      if (!this.#isOver) restarted.forEach((each) => each.kill());
+    });
   }
 
   #onTrace(server: SimServer, event: TraceEvent): void {

@@ -38,6 +38,7 @@ export const faultKinds = [
   "resetQuorumLink",
   "slowDisk",
   "crowd",
+  "badMemory",
 ] as const;
 
 /** One of {@link faultKinds}. */
@@ -58,6 +59,7 @@ const specialKinds: ReadonlySet<FaultKind> = new Set([
   "resetQuorumLink",
   "slowDisk",
   "crowd",
+  "badMemory",
 ]);
 
 /** How often each kind happens in a run in which nothing fails. */
@@ -257,6 +259,7 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   // Large values need a network that can carry them in time, and make frequent snapshots expensive.
   const fitsCrowds = drawn.windowBytes >= 16_384 && drawn.dripChance === 0 && drawn.snapCount >= 50;
   if (fitsCrowds) faults.crowd = chance.pick([0, 15, 30]);
+  faults.badMemory = chance.happens(0.15) ? chance.pick([15, 60]) : 0;
   return {
     ...drawn,
     restsAtHealing,

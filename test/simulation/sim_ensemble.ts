@@ -8,6 +8,8 @@ import type { ServerConfig } from "../../src/config/server_config.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import { formatMembershipLines, makeQuorum, type Membership } from "../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../src/quorum/membership_text.ts";
+import type { DataTree } from "../../src/tree/data_tree.ts";
+import { MemoryError } from "../../src/tree/tree_digest.ts";
 import type { ZnodeStore } from "../../src/tree/znode_store.ts";
 import { txnTypeOf } from "../../src/protocol/txn.ts";
 import { AgreedHistory } from "./checkers/agreed_history.ts";
@@ -184,6 +186,12 @@ export class SimEnsemble {
       checker.onDamaged?.(server.id);
       if (isEmptied) checker.onEmptied?.(server.id);
     }
+  }
+
+  /** Faulty memory changes the tree of a running server. */
+  changeMemory(server: SimServer, change: (tree: DataTree) => void): void {
+    change(server.tree!);
+    for (const checker of this.#checkers) checker.onMemoryChanged?.(server.id);
   }
 
   /** An operator writes the members, and lines of those who are to be some, into a server's configuration. */
@@ -366,6 +374,7 @@ export class SimEnsemble {
       for (const listener of this.listeners) listener.onTrace?.(server, event);
     },
     onLog: (server, level, message, fields) => {
+      for (const checker of this.#checkers) checker.onLog?.(server.id, message);
       for (const listener of this.listeners) listener.onLog?.(server, level, message, fields);
     },
     onStarted: (server) => {
@@ -381,7 +390,12 @@ export class SimEnsemble {
     onWorkerEnded: (_server, { node }) => {
       for (const checker of this.#checkers) checker.onEnded?.(node, "killed");
     },
-    onBug: (server, error) => this.report("assert", `server ${server.id}: ${stackOf(error)}`),
+    onBug: (server, error) => {
+      if (!(error instanceof MemoryError)) {
+        return this.report("assert", `server ${server.id}: ${stackOf(error)}`);
+      }
+      for (const checker of this.#checkers) checker.onHalted?.(server.id, error);
+    },
   };
 
   readonly #sessionObserver: SessionObserver = {

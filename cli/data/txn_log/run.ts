@@ -97,7 +97,7 @@ function recover(
     } else if (verbose) {
       writeOut(`${formatEntry(reader)}\n`);
     }
-    // Drop digests from the first damaged txn on: no server loads data that contradicts its digests.
+    // Drop digests from the first damaged txn on: each of them would be a mismatch.
     copy.add(reader, fixed + damages.length > 0 ? findBodyEnd(reader) : reader.end);
   }
   copy.finish();

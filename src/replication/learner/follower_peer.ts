@@ -309,9 +309,9 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     this.#options.membership.onLeaderConfig(text);
   }
 
-  serve(epoch: number): void {
+  serve(epoch: number, committedZxid: Zxid): void {
     const { database, peer, trace, isObserver, leader } = this.#options;
-    this.#sync.beginServing(epoch);
+    this.#sync.beginServing(epoch, committedZxid);
     this.#role = new LearnerRole({
       ...this.#options,
       mode: isObserver ? "observer" : "follower",

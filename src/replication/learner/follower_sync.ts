@@ -148,9 +148,10 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   /** The leader has sent UPTODATE. From now on the learner's role changes the tree and the log. */
-  beginServing(epoch: number): void {
+  beginServing(epoch: number, committedZxid: Zxid): void {
     const { database: { tree }, isObserver, metrics, clock } = this.#options;
     this.#applyLogged();
+    tree.digestAudit.expectCompleteAt(Math.max(committedZxid, tree.lastProcessedZxid));
     const syncTime = isObserver ? metrics.observerSyncTime : metrics.followerSyncTime;
     syncTime.record(clock.monotonicMs() - this.#beganMs);
     this.#enter({ name: "serving", zxidBefore: tree.lastProcessedZxid });
@@ -309,7 +310,7 @@ export class FollowerSync implements LearnerSyncEffects {
         },
         () => {
           tree.lastProcessedZxid = zxid;
-          tree.digestAudit.ignoreMismatchesUntilMatch();
+          tree.digestAudit.onLeaderSnapshot();
           trace?.({ kind: "load", zxid, from: "leader", digest: tree.digest });
           logger.info("Received the leader's snapshot", { zxid: `0x${zxidToHex(zxid)}` });
           membership.onTreeLoaded();

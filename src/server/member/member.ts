@@ -424,7 +424,6 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onUpToDate();
-    if (this.replaceWrongData()) return;
     if (role.mode === "follower" && this.#isObserver) return this.#returnToObserving();
     core.hub.clients.clear();
     this.#serve(role, true);
@@ -447,12 +446,6 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     onServing(role.mode);
     this.#availability.onServing(role.mode === "leader", nowMs);
     this.#handle({ kind: "serving" });
-  }
-
-  override replaceWrongData(): boolean {
-    if (!super.replaceWrongData()) return false;
-    this.#waiting.onReplaced("the data differed from the leader's");
-    return true;
   }
 
   get leaderId(): ServerId {

@@ -153,7 +153,6 @@ export class Mirror extends Replica<FollowerPeer> {
     this.wantsSnapshot = false;
     this.#isDiverged = false;
     this.#followingSinceMs = core.world.clock.monotonicMs();
-    if (this.replaceWrongData()) return;
     core.database.beginServing();
     core.hub.clients.clear();
     core.hub.startServing(new MirrorRole(core.hub, role));

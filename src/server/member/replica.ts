@@ -12,7 +12,6 @@ import { FollowerPeer, type FollowerPeerHost } from "../../replication/learner/f
 import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Recovered } from "../../storage/database.ts";
-import { DataReplacement } from "../data_replacement.ts";
 import type { PeriodicTask } from "../periodic/periodic_tasks.ts";
 import type { DesignatedLeader, Facts } from "./lifecycle_events.ts";
 import { MemberNetwork } from "./member_network.ts";
@@ -65,7 +64,6 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   /** True if this server asks each leader for a snapshot. Reset once a snapshot has replaced the tree. */
   wantsSnapshot = false;
   protected timer: Timer | null = null;
-  readonly #replacement = new DataReplacement();
   /** Set from {@link scheduleEnd} until the end of the event-loop turn. */
   protected scheduledEnd: ScheduledEnd | null = null;
 
@@ -160,23 +158,6 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
 
   onFatal(error: Error): void {
     this.options.onFatal(error);
-  }
-
-  /**
-   * If the tree differs from the digest of the newest txn, clients must not see it. This server then connects
-   * to its leader again and takes a snapshot.
-   *
-   * @returns False if it keeps its data. It keeps even wrong data if it has no leader, or if the last
-   *   snapshot did not help.
-   */
-  replaceWrongData(): boolean {
-    if (!this.learner?.isUpToDate || this.core.tree.digestAudit.contradiction === null) return false;
-    if (!this.#replacement.begin(this.core.world, { leader: this.leaderId })) return false;
-    this.wantsSnapshot = true;
-    this.scheduleEnd("the data here differs from the leader's, so it is replaced with the leader's data", {
-      leader: this.leaderId,
-    });
-    return true;
   }
 
   onFollowingEnded(reason: string, cause?: LeaveCause): void {

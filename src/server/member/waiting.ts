@@ -156,11 +156,6 @@ export class Waiting {
     this.#electedMs = this.#core.world.clock.monotonicMs();
   }
 
-  /** The data here differs from the leader's, which replaces it. */
-  onReplaced(reason: string): void {
-    this.#damage = reason;
-  }
-
   /** Logs what has changed. */
   onStep(): void {
     const { status } = this;
@@ -184,16 +179,8 @@ export class Waiting {
     this.#refused = null;
     this.#sinceMs = Infinity;
     const reason = this.#damage;
-    if (reason === null) return;
     this.#damage = null;
-    if (leader === this.#core.config.serverId) {
-      return logger.error(
-        "This server is the leader although its data differed from the previous leader's: no other server could lead",
-        {
-          remedy: "compare the servers' data, and report this as a bug",
-        },
-      );
-    }
+    if (reason === null || leader === this.#core.config.serverId) return;
     this.healed = { reason, leader, atMs: clock.wallMs() };
     logger.warn("This server has healed itself: the leader's data has replaced its own", { leader, reason });
   }

@@ -16,6 +16,8 @@ export interface LogReaderOptions extends LogFileReaderOptions {
   readonly gapless?: boolean;
   /** A log that is read after the logs of the directory: see pending_log.ts. */
   readonly pendingLog?: DatedFile;
+  /** Called when the reader skips the txn directly before `fromZxid`. */
+  readonly onTxnBefore?: (reader: LogFileReader) => void;
 }
 
 /**
@@ -77,6 +79,7 @@ export class LogReader extends LogFileReader {
     }
     this.previousZxid = this.#newest;
     this.#newest = zxid;
+    if (zxid === this.#options.fromZxid - 1) this.#options.onTxnBefore?.(this);
     if (zxid < this.#options.fromZxid) return false;
     this.#follows = zxid;
     return true;

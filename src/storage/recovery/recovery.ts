@@ -4,7 +4,7 @@ import { UnknownTxnError } from "../../protocol/txn.ts";
 import { counterOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import type { ZnodeChoice } from "../../tree/tree_snapshot.ts";
-import type { DataDirs, DataFiles } from "../data_dirs.ts";
+import type { DataFiles } from "../data_dirs.ts";
 import { BadSnapshotError, CorruptLogError, MissingTxnsError, RecoveryError } from "../errors.ts";
 import { listByZxid, parseCompressionFromName } from "../file_names.ts";
 import { LogReader } from "../log/log_reader.ts";
@@ -12,6 +12,7 @@ import { isUnusable, loadSnapshot, looksComplete } from "../snapshots/snapshot_r
 import { UnusableSnapshots } from "../snapshots/unusable_snapshots.ts";
 import { readNow } from "../disk_work.ts";
 import { findPendingLog } from "./pending_log.ts";
+import { TxnReplay } from "./txn_replay.ts";
 
 /** What {@link recover} needs. */
 export interface RecoveryOptions extends DataFiles {
@@ -59,8 +60,8 @@ const snapshotsTriedMax = 100;
  * A log that has lost its end looks like a shorter log, so this function does not notice that loss.
  * `inspect.ts` finds it by comparing the last txn with what other files name.
  *
- * @throws {RecoveryError} If there are snapshots and none can be read, if there are logs and no snapshot, if
- *   the log lacks txns, or if the log's digests differ from the tree's.
+ * @throws {RecoveryError} If there are snapshots and none can be read, if there are logs and no snapshot, or
+ *   if the log lacks txns.
  * @throws {CorruptLogError} If a log is damaged.
  * @throws {DiskError} If a file cannot be read.
  */
@@ -70,9 +71,10 @@ export function recover(options: RecoveryOptions): void {
   const snapshot = loadNewestSnapshot(options, unusable);
   if (snapshot === null) startWithoutSnapshot(options);
   options.onSnapshot?.(snapshot);
-  replay(options, snapshot !== null, unusable);
+  const txns = new TxnReplay(options, tree);
+  replay(options, txns, snapshot !== null, unusable);
   const problem = (snapshot && unusable.findProblemAfterReplay(snapshot.zxid, tree.digestAudit.agreedZxid)) ??
-    findDigestProblem(tree, options.dirs);
+    txns.findDamage();
   if (problem !== null) report(options, problem);
 }
 
@@ -155,27 +157,12 @@ function startWithoutSnapshot(options: RecoveryOptions): void {
   );
 }
 
-/**
- * Compares the tree with the newest digest in the log. Missing txns leave no gap in the zxids if they end an
- * epoch, but they change the digest. Older digests do not matter: they differ while a snapshot without a
- * digest is completed by replay.
- *
- * @returns An error if they differ.
- */
-export function findDigestProblem(tree: DataTree, { logs }: DataDirs): RecoveryError | null {
-  const { contradiction } = tree.digestAudit;
-  if (contradiction === null) return null;
-  const { zxid, agreedZxid } = contradiction;
-  const agreed = agreedZxid < 0 ? "" : `, but matched up to txn 0x${zxidToHex(agreedZxid)}`;
-  return new RecoveryError(
-    `The data in ${logs} differs from the digest that txn 0x${
-      zxidToHex(zxid)
-    } has in the log${agreed}. So a txn log is ` +
-      `missing or damaged`,
-  );
-}
-
-function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: UnusableSnapshots): void {
+function replay(
+  options: RecoveryOptions,
+  txns: TxnReplay,
+  hasSnapshot: boolean,
+  unusable: UnusableSnapshots,
+): void {
   const { disk, dirs, tree, logger, fieldBytesMax, untilZxid = Infinity } = options;
   using reader = new LogReader({
     disk,
@@ -188,11 +175,12 @@ function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: Unusab
     entryBytesMax: fieldBytesMax,
     hadZxid: options.hadZxid,
     onDamage: options.onDamage,
+    onTxnBefore: txns.onTxnBefore,
   });
   try {
     while (reader.next() && reader.zxid <= untilZxid) {
       try {
-        tree.apply(reader.bytes, reader.start, reader.end, null, null);
+        txns.apply(reader);
       } catch (error) {
         if (!(error instanceof JuteError) && !(error instanceof UnknownTxnError)) throw error;
         throw new CorruptLogError(
@@ -201,7 +189,6 @@ function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: Unusab
           `its checksum is right, so a newer ZooKeeper may have written it`,
         );
       }
-      if (tree.digestEnabled) tree.digestAudit.compareNewest();
       unusable.onReplayed(reader.zxid);
       options.onTxn?.(reader.zxid, reader.bytes, reader.start, reader.end);
     }

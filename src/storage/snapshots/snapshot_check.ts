@@ -3,6 +3,7 @@ import { statPersistedBytes } from "../../protocol/stat.ts";
 import { digestVersion } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { contentCrc, DigestSum, isDigested, pathCrc, znodeDigest } from "../../tree/digest.ts";
+import { LocaleDigests } from "../../tree/locale_digests.ts";
 import { openAclKey } from "../../tree/acl_cache.ts";
 import { BadSnapshotError } from "../errors.ts";
 import { slash, type SnapshotInput } from "./snapshot_input.ts";
@@ -50,6 +51,7 @@ export type OnZnode = (
 export class SnapshotCheck {
   readonly #input: SnapshotInput;
   readonly #digest = new DigestSum();
+  readonly #localeDigests = new LocaleDigests();
   readonly #aclKeys = new Set([openAclKey]);
   readonly #found = { zxid: 0, sessions: 0, znodes: 0, dataBytes: 0, ephemerals: 0, newestChangeMs: 0 };
   #lacksAcl = false;
@@ -98,7 +100,9 @@ export class SnapshotCheck {
     const digest = end.digest?.version === digestVersion ? end.digest : null;
     // A zxid of 0 means that there was no txn since the server started. The snapshot then has no digest, but
     // it is exact.
-    const agrees = digest === null ? null : digest.zxid === 0 || digest.digest === this.#digest.value;
+    const agrees = digest === null
+      ? null
+      : digest.zxid === 0 || this.#localeDigests.matches(this.#digest.value, digest.digest);
     const zxid = Math.max(end.lastZxid ?? digest?.zxid ?? 0, this.#found.zxid);
     return { ...this.#found, zxid, isExact: this.#lacksAcl ? false : agrees };
   }
@@ -121,6 +125,7 @@ export class SnapshotCheck {
     if (!isDigested(bytes, path, pathLength)) return;
     const content = contentCrc(pathCrc(view, path, pathLength), view, data, dataLength);
     this.#digest.add(znodeDigest(content, view, stat));
+    this.#localeDigests.add(view, path, pathLength, data, dataLength, stat);
   }
 
   #readInt(): number {

@@ -37,6 +37,7 @@ import { ReadsSeeAgreedState } from "./reads_see_agreed_state.ts";
 import { ReadsSeeOwnWrites } from "./reads_see_own_writes.ts";
 import { ReferenceTree } from "./reference_tree.ts";
 import { RequestedWrites } from "./requested_writes.ts";
+import { RightZnodesStay } from "./right_znodes_stay.ts";
 import { SequentialNames } from "./sequential_names.ts";
 import { SessionOrder } from "./session_order.ts";
 import { SessionsEndByLeader } from "./sessions_end_by_leader.ts";
@@ -67,6 +68,8 @@ export interface CheckedEnsemble {
 export interface CheckedClients extends SessionExceptions {
   /** Absent if no sync may miss a write. */
   readonly isSyncExcused?: SyncExcuse;
+  /** True if faulty memory may have changed that server's znodes. Default: never. */
+  readonly mayBeWrong?: (server: number) => boolean;
   /** The znodes of every server that runs. */
   trees(): Iterable<readonly [server: number, znodes: Znodes]>;
 }
@@ -91,7 +94,7 @@ export function clientCheckers(
     make((fail) => new SequentialNames(history, fail)),
     make((fail) => new SessionOrder(history, fail)),
     make((fail) => new ReadsNeverGoBack(fail)),
-    make((fail) => new ReadsSeeAgreedState(history, fail)),
+    make((fail) => new ReadsSeeAgreedState(history, fail, clients.mayBeWrong)),
     make((fail) => new SyncIsFresh(fail, clients.isSyncExcused)),
     make((fail) => new WatchBeforeData(history, fail)),
     make((fail) => new PersistentWatches(history, fail)),
@@ -110,10 +113,15 @@ export function allCheckers(
   const reference = new ReferenceTree(history);
   const isAlone = ensemble.members.length === 1;
   const make = makerOf(report);
+  const rightZnodes = make((fail) => new RightZnodesStay(fail));
+  const mayBeWrong = (server: number) => rightZnodes.mayBeWrong(server);
   const clients: CheckedClients = {
+    mayBeWrong,
     localSessions: ensemble.localSessions,
     *trees() {
-      for (const [server, store] of ensemble.stores()) yield [server, znodesOf(store)];
+      for (const [server, store] of ensemble.stores()) {
+        if (!mayBeWrong(server)) yield [server, znodesOf(store)];
+      }
     },
   };
   // A standalone server begins no epochs: after a crash it continues in the same one.
@@ -150,13 +158,14 @@ export function allCheckers(
     ...(ensemble.isCalm ? [make((fail) => new CalmStays(fail))] : []),
     make((fail) => new WorkersFollow(fail)),
     make((fail) => new MirrorHasNoSay(ensemble.mirror, fail)),
-    make((fail) => new EqualDigests(reference, fail)),
+    rightZnodes,
+    make((fail) => new EqualDigests(reference, fail, mayBeWrong)),
   ];
 }
 
-function makerOf(report: Report): (construct: (fail: Fail) => Checker) => Checker {
-  return (construct) => {
-    const checker: Checker = construct((message) => report(checker.property, message));
+function makerOf(report: Report) {
+  return <Made extends Checker>(construct: (fail: Fail) => Made): Made => {
+    const checker: Made = construct((message) => report(checker.property, message));
     return checker;
   };
 }

@@ -50,6 +50,11 @@ export interface Checker {
   onDamaged?(server: number): void;
   /** Follows one of these two, if no file is left. */
   onEmptied?(server: number): void;
+  /** A znode or the digest has changed in its memory, without a txn. */
+  onMemoryChanged?(server: number): void;
+  /** It has found such a change, and ends. */
+  onHalted?(server: number, error: Error): void;
+  onLog?(server: number, message: string): void;
   onTrace?(server: number, event: TraceEvent): void;
   onClient?(event: ClientEvent): void;
   /** All faults are healed and everything is quiet. */

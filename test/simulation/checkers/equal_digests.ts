@@ -10,10 +10,12 @@ export class EqualDigests implements Checker {
   readonly property = "EqualDigests";
   readonly #reference: ReferenceTree;
   readonly #fail: Fail;
+  readonly #mayBeWrong: (server: number) => boolean;
   /** Servers that got a leader's snapshot, which is exact only after the txns that follow it. */
   readonly #completing = new Set<number>();
 
-  constructor(reference: ReferenceTree, fail: Fail) {
+  constructor(reference: ReferenceTree, fail: Fail, mayBeWrong = (_server: number) => false) {
+    this.#mayBeWrong = mayBeWrong;
     this.#reference = reference;
     this.#fail = fail;
   }
@@ -30,6 +32,7 @@ export class EqualDigests implements Checker {
       else this.#completing.delete(server);
       this.#compareSessions(server, event.zxid, event.sessions);
     }
+    if (this.#mayBeWrong(server)) return;
     const digest = this.#reference.digestAt(event.zxid);
     if (this.#completing.has(server) || digest === undefined || digest === event.digest) return;
     this.#fail(

@@ -14,14 +14,16 @@ export class ReadsSeeAgreedState implements Checker {
   readonly property = "ReadsSeeAgreedState";
   readonly #history: AgreedHistory;
   readonly #fail: Fail;
+  readonly #mayBeWrong: (server: number) => boolean;
 
-  constructor(history: AgreedHistory, fail: Fail) {
+  constructor(history: AgreedHistory, fail: Fail, mayBeWrong = (_server: number) => false) {
+    this.#mayBeWrong = mayBeWrong;
     this.#history = history;
     this.#fail = fail;
   }
 
   onClient(event: ClientEvent): void {
-    if (event.kind !== "replied") return;
+    if (event.kind !== "replied" || this.#mayBeWrong(event.operation.server)) return;
     const { operation } = event;
     const { zxid } = operation;
     const { kind } = operation.request;

@@ -180,14 +180,19 @@ export class SimClient implements SessionObserver {
 }
 
 function setupRequests({ registers }: WorkloadSettings): Request[] {
-  const create = (path: string): Request => ({
+  const create = (path: string, data = ""): Request => ({
     kind: "create",
     path,
-    data: "",
+    data,
     ephemeral: false,
     sequential: false,
   });
   const paths = [...basePaths];
   for (let index = 1; index <= registers; index++) paths.push(`/r/${index}`);
-  return paths.map(create);
+  const quota = "/zookeeper/quota/n";
+  return [
+    ...[...paths, quota].map((path) => create(path)),
+    create(`${quota}/zookeeper_limits`, "count=1000,bytes=-1"),
+    create(`${quota}/zookeeper_stats`, "count=0,bytes=0"),
+  ];
 }

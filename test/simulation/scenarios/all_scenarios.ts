@@ -23,10 +23,12 @@ import { mostDisksEmpty } from "./most_disks_empty.ts";
 import { powerCutDuringASnap } from "./power_cut_during_a_snap.ts";
 import { unfitWinners } from "./unfit_winners.ts";
 import {
-  wrongTreeAsksAgain,
-  wrongTreeInSlowSync,
-  wrongTreeOfMirror,
-  wrongTreeStandsBack,
+  badMemoryInEachRole,
+  badMemoryIsNotSent,
+  differingFilesStay,
+  wrongCopyIsReported,
+  wrongDigestsInAllLogs,
+  wrongLeader,
 } from "./wrong_tree.ts";
 import { zookeeper1277 } from "./zookeeper_1277.ts";
 import { zookeeper2355 } from "./zookeeper_2355.ts";
@@ -69,7 +71,7 @@ import { silentLeaders } from "./silent_leaders.ts";
 import { stalledDisk } from "./stalled_disk.ts";
 import { syncAtADeposedLeader } from "./sync_at_a_deposed_leader.ts";
 import { unnoticedElections } from "./unnoticed_elections.ts";
-import { truncationWithoutASnapshot } from "./truncation_without_a_snapshot.ts";
+import { truncationWithoutASnapshot, wrongTreeAsksAgain } from "./truncation_without_a_snapshot.ts";
 import { upgradedThenReadOnly } from "./upgraded_then_read_only.ts";
 import { twoDamagedOfThree, weakServersWait } from "./weak_servers_wait.ts";
 import { weightlessAhead } from "./weightless_ahead.ts";
@@ -141,10 +143,12 @@ export const scenarios: readonly Scenario[] = [
   forgottenEpoch,
   epochOfAnEmptiedDisk,
   readErrorAtTheStart,
-  wrongTreeAsksAgain,
-  wrongTreeStandsBack,
-  wrongTreeInSlowSync,
-  wrongTreeOfMirror,
+  badMemoryInEachRole,
+  badMemoryIsNotSent,
+  differingFilesStay,
+  wrongCopyIsReported,
+  wrongDigestsInAllLogs,
+  wrongLeader,
   mirrorAfterAPause,
   fullDiskHeals,
   membersInTheData,
@@ -157,6 +161,7 @@ export const scenarios: readonly Scenario[] = [
   stalledDisk,
   syncAtADeposedLeader,
   truncationWithoutASnapshot,
+  wrongTreeAsksAgain,
   twoDamagedOfThree,
   upgradedThenReadOnly,
   weakServersWait,

@@ -77,7 +77,7 @@ const newLeader: Event = ({ sync }) => {
   sync.beginEpoch(9, told);
   sync.sendAck(zxid("9.0"));
 };
-const upToDate: Event = ({ sync }) => sync.beginServing(9);
+const upToDate: Event = ({ sync }) => sync.beginServing(9, 0);
 const withoutDisk: Event = ({ sync }) => sync.stopWaitingForDisk();
 const fillDisk: Event = ({ server: { disk } }) => disk.capacityBytes = disk.usedBytes;
 

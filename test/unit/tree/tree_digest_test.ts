@@ -11,7 +11,7 @@ const word = 1n << 64n;
 
 /** A store whose every change is told to a digest. */
 function digested(store: ZnodeStore) {
-  const digest = new TreeDigest(store);
+  const digest = new TreeDigest(store, expect.unreachable);
   const refs: ZnodeRef[] = [store.root];
   digest.onChanged(store.root);
   const add = (path: string) => {
@@ -65,7 +65,7 @@ test("a znode that changes again and again is hashed once", () => {
   let hashed = 0;
   const { digestOf } = store;
   store.digestOf = (ref) => (hashed++, digestOf.call(store, ref));
-  const digest = new TreeDigest(store);
+  const digest = new TreeDigest(store, expect.unreachable);
   for (let time = 0; time < 1000; time++) digest.onChanged(store.root);
   expect(hashed).toBe(0);
   expect(digest.value).toBe(digest.value);

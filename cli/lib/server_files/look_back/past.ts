@@ -19,7 +19,7 @@ import { type DatedFile, listByZxid } from "../../../../src/storage/file_names.t
 import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
 import { findLogAt } from "../../../../src/storage/log/log_times.ts";
 import { LogReader } from "../../../../src/storage/log/log_reader.ts";
-import { findDigestProblem } from "../../../../src/storage/recovery/recovery.ts";
+import { TxnReplay } from "../../../../src/storage/recovery/txn_replay.ts";
 import {
   isUnusable,
   listCompleteSnapshots,
@@ -60,8 +60,9 @@ export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid):
     const exactFrom = tryLoadSnapshot(disk, snapshot, tree, newer);
     newer = snapshot.zxid;
     if (exactFrom === null || exactFrom > zxid) continue;
-    const isThere = replayUntil({ disk, dirs }, tree, zxid);
-    const problem = findDigestProblem(tree, dirs);
+    const txns = new TxnReplay({ disk, dirs }, tree);
+    const isThere = replayUntil({ disk, dirs }, tree, txns, zxid);
+    const problem = txns.findDamage();
     if (problem !== null) throw problem;
     return isThere;
   }
@@ -113,19 +114,19 @@ function tryLoadSnapshot(disk: Disk, snapshot: DatedFile, tree: DataTree, newer:
 }
 
 /** @returns False if the log ends before `zxid`. */
-function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
+function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, txns: TxnReplay, zxid: Zxid): boolean {
   using reader = new LogReader({
     disk,
     directory: dirs.logs,
     fromZxid: tree.lastProcessedZxid + 1,
     gapless: true,
+    onTxnBefore: txns.onTxnBefore,
     logger: silentLogger,
   });
   try {
     while (reader.next()) {
       if (reader.zxid > zxid) return true;
-      tree.apply(reader.bytes, reader.start, reader.end, null, null);
-      if (tree.digestEnabled) tree.digestAudit.compareNewest();
+      txns.apply(reader);
     }
     return zxid === Infinity || tree.lastProcessedZxid >= zxid;
   } catch (error) {
