@@ -54,10 +54,10 @@ export async function buildDebianPackage(
     write("usr/share/man/man1/zoon.1.gz", gzipSync(await manualPage()));
     for (const [shell, to] of Object.entries(completions)) write(to, completionFor(shell));
     // Not in /usr/bin. To use ZooKeeper's script names, add this directory to PATH.
-    const links = join(tree, "usr/lib/zoon/bin");
-    mkdirSync(links, { recursive: true });
-    for (const name of scriptNames) {
-      writeFileSync(join(links, name), generateScript(name, ["/usr/bin/zoon"]), { mode: 0o755 });
+    const links = "/usr/lib/zoon/bin";
+    mkdirSync(join(tree, links), { recursive: true });
+    for (const path of scriptNames.map((name) => `${links}/${name}`)) {
+      writeFileSync(join(tree, path), generateScript(path, ["/usr/bin/zoon"]), { mode: 0o755 });
     }
     for (const script of ["postinst", "prerm", "postrm"]) add(`${ours}/${script}`, `DEBIAN/${script}`, 0o755);
     // Runs postinst when Debian's package zookeeper comes or goes.

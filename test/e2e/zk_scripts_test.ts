@@ -11,7 +11,7 @@ import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
 import { binary } from "../../packaging/executable/build.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { runProcessSync, startProcess } from "../kit/process.ts";
+import { runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { reserve } from "../kit/reserve.ts";
@@ -241,28 +241,4 @@ test("upgrade-check runs nothing, and objects to security settings that Apache m
   write("conf/zookeeper-env.sh", "ZOOCFG=prod.cfg");
   write("conf/prod.cfg", "tickTime=x");
   expect(sh('"$ZOON" upgrade-check conf')).toMatchObject(objection("conf/prod.cfg:1"));
-});
-
-test("a script that is sourced returns its exit code, and leaves the caller's options alone", () => {
-  const bin = makeTempDir();
-  runProcessSync([binary, "install-links", bin], { mustSucceed: true });
-  const script = `set -eu
-source ${bin}/zkServer.sh version
-source ${bin}/zkServer.sh --config || echo "code $?"
-[[ $- == *e*u* ]] && echo "options kept"`;
-  expect(runProcessSync(["bash", "-c", script]).out).toMatch(/^Apache ZooKeeper.*\ncode 2\noptions kept\n$/);
-});
-
-test("a sourced start-foreground replaces its caller, so that a signal reaches the server", async () => {
-  const bin = makeTempDir();
-  runProcessSync([binary, "install-links", bin], { mustSucceed: true });
-  writeFileSync(join(bin, "zoo.cfg"), `dataDir=${bin}/data\nclientPort=0\nadmin.enableServer=false\n`);
-  await using caller = startProcess([
-    "bash",
-    "-c",
-    'source "$0/zkServer.sh" --config "$0" start-foreground; true',
-    bin,
-  ]);
-  await caller.line(/^ready/);
-  expect(readFileSync(join(bin, "data", ".zoon.lock"), "utf8")).toMatch(new RegExp(`^${caller.pid}\\s`));
 });

@@ -8,6 +8,7 @@ A system without a shell gets links to zoon instead. The names are:
   ${scriptNames.join(", ")}
 
 If the directory is named "bin" and is not a system directory, it also writes ../conf/zoo_sample.cfg.
+Run it again for a moved or copied directory: a script that dash sources cannot see its own path.
 
 Examples:
   $ sudo zoon install-links /usr/local/bin

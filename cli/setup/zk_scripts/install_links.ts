@@ -33,7 +33,7 @@ export function installLinks(directory: string): void {
         `${directory} has files that Zoon did not write. Move them elsewhere first: ${foreign.join(" ")}`,
       );
     }
-    for (const name of scriptNames) install(name, join(directory, name));
+    for (const name of scriptNames) install(join(directory, name));
   } catch (error) {
     if (error instanceof CliError) throw error;
     throw failure(`cannot write the scripts into ${directory}: ${describeFileError(error)}`);
@@ -74,11 +74,11 @@ function isThirdPartyFile(path: string): boolean {
 }
 
 /** Writes a new file and renames it, since writing to a link would overwrite the link's target. */
-function install(name: string, path: string): void {
+function install(path: string): void {
   const partial = `${path}.${process.pid}.part`;
   try {
     if (!existsSync("/bin/sh")) symlinkSync(process.execPath, partial);
-    else writeFileSync(partial, generateScript(name, getOwnCommand()), { mode: 0o755, flag: "wx" });
+    else writeFileSync(partial, generateScript(resolve(path), getOwnCommand()), { mode: 0o755, flag: "wx" });
     renameSync(partial, path);
   } finally {
     rmSync(partial, { force: true });

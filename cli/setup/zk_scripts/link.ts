@@ -8,7 +8,7 @@ import { flagVariables } from "../../lib/kit/connect/apache_client_settings.ts";
 import { replaceProcess } from "../../lib/kit/process/replace_process.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
 import { chooseConfigDirectory, readEnvFileVariable } from "../../lib/server_files/installation.ts";
-import { generateScript } from "./script_text.ts";
+import { generateLinkScript } from "./script_text.ts";
 
 /**
  * Replaces this process by a shell that runs the script of this name. On a system without a shell, it sets
@@ -22,7 +22,7 @@ export function replaceProcessWithScript(calledAs: string, words: readonly strin
   const link = name === calledAs ? Bun.which(name) ?? name : calledAs;
   if (existsSync("/bin/sh")) {
     const shell = Bun.which("bash") ?? ["/bin/bash", "/usr/bin/bash"].find(existsSync) ?? "/bin/sh";
-    replaceProcess(shell, ["sh", "-c", generateScript(name, getOwnCommand()), link, ...words]);
+    replaceProcess(shell, ["sh", "-c", generateLinkScript(link, getOwnCommand()), link, ...words]);
   }
   const isServer = name === "zkServer.sh";
   const all = isServer ? words.flatMap((word) => /^(--config)=(.*)/s.exec(word)?.slice(1) ?? word) : words;

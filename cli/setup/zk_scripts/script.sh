@@ -2,13 +2,24 @@
 # This script sources the same files as ZooKeeper's script of this name, and then runs Zoon.
 # Put your own settings into conf/java.env: the next installation replaces this file.
 
+zoon_export() {
+  export ZOOBINDIR ZOOCFGDIR ZOOCFG ZOOPIDFILE ZOO_LOG_DIR ZOO_DATADIR_AUTOCREATE_DISABLE JMXPORT
+  export SERVER_JVMFLAGS CLIENT_JVMFLAGS JVMFLAGS
+}
+
 # ZooKeeper sources those files with bash, so they may need it.
 if [ -n "${BASH_VERSION-}" ]; then
   set +o posix
 elif command -v bash >/dev/null; then
-  exec bash "$0" "$@"
+  # A caller that sources this script need not have exported its settings.
+  zoon_export
+  exec bash "$zoon_self" "$@"
+elif [ -n "${ZSH_VERSION-}" ]; then
+  emulate sh
 fi
-set +eu
+set +efu
+IFS="$(printf ' \t')
+"
 
 # Succeeds if a file can be sourced. Another shell than bash would skip a line that needs bash, and go on
 # without its flags.
@@ -28,7 +39,6 @@ zoon_has_conf() {
 }
 
 # Finds the installation. A link to this script counts as one if it has its own conf directory.
-zoon_self=${BASH_SOURCE:-$0}
 while :; do
   case $zoon_self in */*) ZOOBIN=${zoon_self%/*} ;; *) ZOOBIN=. ;; esac
   [ -L "$zoon_self" ] && ! zoon_has_conf || break
@@ -100,5 +110,5 @@ if [ "$zoon_flags" != "$SERVER_JVMFLAGS $JVMFLAGS$JAVA_OPTS" ]; then
 fi
 [ "$ZOOCFGDIR $ZOOCFG" = "$zoon_dir $zoon_file" ] || ZOOCFGDIR=$zoon_dir ZOOCFG=$zoon_file
 
-export ZOOBINDIR ZOOCFGDIR ZOOCFG ZOOPIDFILE ZOO_LOG_DIR ZOO_DATADIR_AUTOCREATE_DISABLE JMXPORT
-export SERVER_JVMFLAGS CLIENT_JVMFLAGS JVMFLAGS ZOON_ENV_FILES=sourced
+zoon_export
+export ZOON_ENV_FILES=sourced

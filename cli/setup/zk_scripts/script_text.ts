@@ -1,29 +1,31 @@
+import { basename } from "node:path";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { scriptFlag, sourcesEnvFiles } from "./names.ts";
 import body from "./script.sh" with { type: "text" };
+import start from "./script_start.sh" with { type: "text" };
 
 /** The first lines of each script. They distinguish it from Apache's scripts. */
 export const scriptHead = '#!/bin/sh\n# Written by "zoon install-links".\n';
 
 /**
- * A sourced script must not end its caller by `exec` or `exit`, nor change the caller's options. But as in
- * Apache's script, `start-foreground` replaces the caller, so that a signal to the caller stops the server.
- */
-const subshellIfSourced = `# If bash or zsh sources this script, it runs in a subshell.
-case " $* " in *" start-foreground "*) zoon_subshell=none ;; esac
-if [ -z "\${zoon_subshell-}" ] && [ -n "\${BASH_VERSION-}\${ZSH_VERSION-}" ] && (return 0 2>/dev/null); then
-  (zoon_subshell=1 && . "\${BASH_SOURCE:-$0}" "$@")
-  return
-fi
-`;
-
-/**
- * @param name Such as `zkServer.sh`.
+ * @param path Where the script will be installed, such as `/usr/bin/zkServer.sh`.
  * @param command The words that start Zoon.
  * @returns The shell script of this name.
  */
-export function generateScript(name: string, command: readonly string[]): string {
-  const start = sourcesEnvFiles(name) ? `zoon_script=${name}\n${body}` : "";
+export function generateScript(path: string, command: readonly string[]): string {
+  return scriptHead + formatVariables(path) + start + formatBody(basename(path), command);
+}
+
+/** @returns What `sh -c` runs for a link to Zoon that has a script's name. A link cannot be sourced. */
+export function generateLinkScript(link: string, command: readonly string[]): string {
+  return formatVariables(link) + formatBody(basename(link), command);
+}
+
+function formatVariables(path: string): string {
+  return `zoon_script=${basename(path)} zoon_self=${quoteForShell(path)}\n`;
+}
+
+function formatBody(name: string, command: readonly string[]): string {
   const words = [...command, scriptFlag, name].map(quoteForShell).join(" ");
-  return `${scriptHead}${subshellIfSourced}${start}exec ${words} "$@"\n`;
+  return `${sourcesEnvFiles(name) ? body : ""}exec ${words} "$@"\n`;
 }
