@@ -125,3 +125,26 @@ test.each(["PIPE", "XFSZ"])("a container's command does not ignore SIG%s", (sign
   });
   expect(out).toBe(`${signal}\n`);
 });
+
+test("with a supplied zoo.cfg, no variable without effect stops the server", async () => {
+  const root = makeTempDir();
+  writeFileSync(join(root, "zoo.cfg"), `dataDir=${root}\nclientPort=0\nclientPortAddress=127.0.0.1\n`);
+  const unused = {
+    ZOOKEEPER_SERVERS: "a,b",
+    ZOO_ENABLE_AUTH: "maybe",
+    ZOO_TICK_TIME_FILE: join(root, "missing"),
+    ZOO_DATA_DIR: '"/quoted"',
+  };
+  const start = (id: string) =>
+    startProcess([zoonBinary, "container"], {
+      env: { ZOO_CONF_DIR: root, ZOO_USER: "root", ZOO_MY_ID: id, ...unused },
+    });
+  // The id has an effect until there is a myid.
+  expect(await start("zk-2").ended).toMatchObject({ code: 2, err: expect.stringContaining("ZOO_MY_ID") });
+  for (const id of ["2", "zk-2"]) {
+    const run = start(id);
+    await run.line(readyPattern);
+    expect((await run.stop()).code).toBe(0);
+    expect(readFileSync(join(root, "myid"), "utf8")).toBe("2\n");
+  }
+});

@@ -32,7 +32,7 @@ export function findOwnUser(): SystemUser | undefined {
 export function switchToUser(user: SystemUser, plan: Plan, command: readonly string[]): void {
   const { name, uid, gid, home } = user;
   // A mounted zoo.cfg keeps its owner. If there is none, the server's user must be able to write one.
-  const confDir = plan.isSupplied ? undefined : dirname(plan.zooCfg);
+  const confDir = plan.files === undefined ? undefined : dirname(plan.zooCfg);
   for (const directory of [plan.dataDir, plan.dataLogDir, process.env.ZOO_LOG_DIR, confDir]) {
     if (directory === undefined || directory === "") continue;
     runIfPermitted(() => mkdirSync(directory, { recursive: true }));

@@ -1,5 +1,5 @@
 import { accessSync, constants, existsSync, readFileSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
@@ -10,56 +10,103 @@ import {
   readEnvFileVariable,
   readZooCfgValues,
 } from "../../lib/server_files/installation.ts";
-import { chooseConfig, chooseDataDirs, type DataDirs, findVolume, type Mounts } from "./layout.ts";
+import {
+  chooseConfig,
+  chooseDataDirs,
+  type ConfigChoice,
+  type DataDirs,
+  findVolume,
+  type Mounts,
+} from "./layout.ts";
 import { VariableError, Variables } from "./variable_reader.ts";
-import { buildContainerFiles, type ContainerFiles } from "./variables.ts";
+import {
+  buildContainerFiles,
+  type ContainerFiles,
+  type ContainerSettings,
+  defaultId,
+  readId,
+  readLogLevel,
+} from "./variables.ts";
 
 /** The files and settings that this container's server starts with. */
-export interface Plan extends DataDirs {
+export interface Plan extends DataDirs, ContainerSettings {
   readonly zooCfg: string;
   /** Where `zkServer.sh` must look for the zoo.cfg; undefined if the user has named its path. */
   readonly confDir: string | undefined;
-  /** False if the zoo.cfg must be generated from `files`. */
-  readonly isSupplied: boolean;
-  readonly files: ContainerFiles;
-  readonly warnings: readonly string[];
+  /** The generated files; undefined if the user has supplied the zoo.cfg. */
+  readonly files?: Pick<ContainerFiles, "zooCfg" | "logins">;
 }
 
 /**
  * @param namedFile The zoo.cfg that the container's command names.
- * @throws {CliError} If a variable is invalid, or the supplied zoo.cfg cannot be read.
+ * @throws {CliError} If a variable that has an effect is invalid, or the supplied zoo.cfg cannot be read.
  */
 export function makePlan(namedFile: string | undefined): Plan {
-  const { config: { zooCfg, isSupplied, ignored }, file, data, volume, files } = readVariables(namedFile);
-  const { dataDir, dataLogDir } = isSupplied
-    ? { ...readZooCfgValues(zooCfg), dataDir: readDataDirSetting(zooCfg) }
-    : data;
-  const warnings = isSupplied
-    ? ignored.map((path) => `${path} is ignored, since ${zooCfg} exists`)
-    : [...files.warnings];
-  if (dataDir === "/data" && volume !== undefined) {
-    warnings.push(`the data is in /data, not in ${volume.dataDir}: keep /data and /datalog in volumes`);
-  } else if (resolve(dataDir) !== resolve(data.dataDir) && existsSync(`${data.dataDir}/version-2`)) {
-    warnings.push(`the database in ${data.dataDir} is not used, since ${zooCfg} says dataDir=${dataDir}`);
-  }
-  const confDir = file?.includes("/") ? undefined : dirname(zooCfg);
-  return { zooCfg, confDir, isSupplied, dataDir, dataLogDir, files, warnings };
+  return withVariables(namedFile, (variables, config, file) => {
+    const { zooCfg } = config;
+    const plan = config.isSupplied ? planSupplied(variables, config) : planGenerated(variables, config);
+    const warnings = [...plan.warnings, ...findDataWarnings(variables, zooCfg, plan.dataDir)];
+    return { ...plan, zooCfg, confDir: file?.includes("/") ? undefined : dirname(zooCfg), warnings };
+  });
 }
 
-/** @throws {CliError} If a variable is invalid. */
-export function readVariables(namedFile?: string) {
+/** @returns The plan as if no zoo.cfg were supplied. @throws {CliError} If a variable is invalid. */
+export function planFromVariables() {
+  return withVariables(undefined, planGenerated);
+}
+
+function withVariables<T>(
+  namedFile: string | undefined,
+  read: (variables: Variables, config: ConfigChoice, file: string | undefined) => T,
+): T {
   try {
     const variables = new Variables(process.env, readFileSync);
     // Files next to the default zoo.cfg, such as zookeeper-env.sh, may name a different zoo.cfg.
     const file = namedFile ?? readEnvFileVariable("ZOOCFG", chooseConfig(variables, mounts).zooCfg);
-    const config = chooseConfig(variables, mounts, file);
-    const data = chooseDataDirs(variables, mounts);
-    const flagKeys = readJavaFlags(config.zooCfg, process.env, { readFile }).entries.map(({ key }) => key);
-    const files = buildContainerFiles(variables, { confDir: dirname(config.zooCfg), ...data }, flagKeys);
-    return { config, file, data, volume: findVolume(variables, mounts), files };
+    return read(variables, chooseConfig(variables, mounts, file), file);
   } catch (error) {
     if (error instanceof VariableError || error instanceof ConfigError) throw wrongUsage(error.message);
     throw error;
+  }
+}
+
+function planGenerated(variables: Variables, config: ConfigChoice) {
+  const data = chooseDataDirs(variables, mounts);
+  const flagKeys = readJavaFlags(config.zooCfg, process.env, { readFile }).entries.map(({ key }) => key);
+  const paths = { confDir: dirname(config.zooCfg), ...data };
+  const { zooCfg, logins, ...settings } = buildContainerFiles(variables, paths, flagKeys);
+  return { ...data, ...settings, files: { zooCfg, logins } };
+}
+
+function planSupplied(variables: Variables, { zooCfg, ignored }: ConfigChoice): DataDirs & ContainerSettings {
+  const { dataLogDir } = readZooCfgValues(zooCfg);
+  const dataDir = readDataDirSetting(zooCfg);
+  const { logLevel, warnings } = readLogLevel(variables);
+  warnings.push(...ignored.map((path) => `${path} is ignored, since ${zooCfg} exists`));
+  let id = defaultId;
+  try {
+    id = readId(variables);
+  } catch (error) {
+    const myid = join(dataDir, "myid");
+    if (!(error instanceof VariableError) || !existsSync(myid)) throw error;
+    warnings.push(`${error.message}; the id in ${myid} is used`);
+  }
+  return { dataDir, dataLogDir, ...id, logLevel, warnings };
+}
+
+/** Warns if the data is not where the variables and volumes suggest. */
+function findDataWarnings(variables: Variables, zooCfg: string, dataDir: string): string[] {
+  const volume = findVolume(variables, mounts);
+  if (dataDir === "/data" && volume !== undefined) {
+    return [`the data is in /data, not in ${volume.dataDir}: keep /data and /datalog in volumes`];
+  }
+  try {
+    const usual = chooseDataDirs(variables, mounts).dataDir;
+    if (resolve(dataDir) === resolve(usual) || !existsSync(`${usual}/version-2`)) return [];
+    return [`the database in ${usual} is not used, since ${zooCfg} says dataDir=${dataDir}`];
+  } catch (error) {
+    if (!(error instanceof VariableError)) throw error;
+    return [error.message];
   }
 }
 

@@ -8,7 +8,7 @@ import { runServer } from "../../lib/servers/run_server.ts";
 import { readContainerCommand } from "./container_command.ts";
 import { recordDrafts, removeDrafts } from "./drafts.ts";
 import { changeOwner, findOwnUser, switchToUser } from "./own_user.ts";
-import { makePlan, type Plan, readVariables } from "./plan.ts";
+import { makePlan, type Plan, planFromVariables } from "./plan.ts";
 import { writeFiles } from "./write_files.ts";
 
 /**
@@ -22,9 +22,9 @@ export async function runContainer(
   { isPrinted }: { readonly isPrinted: boolean },
 ): Promise<void> {
   if (isPrinted) {
-    const { zooCfg, warnings } = readVariables().files;
+    const { files, warnings } = planFromVariables();
     printWarnings(warnings);
-    return writeOut(zooCfg);
+    return writeOut(files.zooCfg);
   }
   removeDrafts();
   const { isServer, file } = readContainerCommand(command, isOwnScript);
@@ -33,11 +33,11 @@ export async function runContainer(
   const user = findOwnUser();
   if (user !== undefined) switchToUser(user, plan, command);
   printWarnings(plan.warnings);
-  if (plan.isSupplied) {
+  if (plan.files === undefined) {
     writeErr(`zoon: ${plan.zooCfg} exists, so the variables that would generate it have no effect\n`);
   }
   writeFiles(plan, { check: () => checkId(plan) });
-  await runServer(plan.zooCfg, { logLevel: plan.files.logLevel, logFormat: "text" });
+  await runServer(plan.zooCfg, { logLevel: plan.logLevel, logFormat: "text" });
 }
 
 /**
@@ -51,11 +51,11 @@ function runOtherCommand(command: readonly string[], file: string | undefined): 
     const plan = makePlan(file);
     const user = findOwnUser();
     // A client must not write a default myid into the volume of a server that has another id.
-    const written = writeFiles(plan, { skipsMyid: isClient && plan.files.idVariable === undefined });
+    const written = writeFiles(plan, { skipsMyid: isClient && plan.idVariable === undefined });
     if (user !== undefined) { for (const path of written) changeOwner(path, user); }
     recordDrafts(written);
     // The user may have forgotten to mount the file that the command is to check.
-    if (file !== undefined && !plan.isSupplied) {
+    if (file !== undefined && plan.files !== undefined) {
       writeErr(`zoon: ${plan.zooCfg} did not exist, so it was generated from the variables\n`);
     }
     if (plan.confDir !== undefined) process.env.ZOOCFGDIR = plan.confDir;
@@ -74,7 +74,7 @@ function runOtherCommand(command: readonly string[], file: string | undefined): 
  *
  * @throws {CliError} If they differ in an ensemble, or the configuration is invalid.
  */
-function checkId({ zooCfg, dataDir, files: { myId, idVariable } }: Plan): void {
+function checkId({ zooCfg, dataDir, myId, idVariable }: Plan): void {
   const { ensemble, serverId } = loadZooCfg(zooCfg);
   if (ensemble === undefined || idVariable === undefined || serverId === Number(myId)) return;
   throw wrongUsage(

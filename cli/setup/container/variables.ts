@@ -10,16 +10,25 @@ import type { DataDirs } from "./layout.ts";
 import { readSecuritySettings } from "./security.ts";
 import { VariableError, type Variables } from "./variable_reader.ts";
 
-/** Files that a container's server starts from. */
-export interface ContainerFiles {
-  readonly zooCfg: string;
+export interface ContainerId {
   readonly myId: string;
   /** The variable that `myId` comes from; undefined if the default id is used. */
   readonly idVariable: string | undefined;
-  /** Text of the JAAS file that zoo.cfg names; undefined without logins. */
-  readonly logins: string | undefined;
+}
+
+export const defaultId: ContainerId = { myId: "1", idVariable: undefined };
+
+/** What the variables say also beside a zoo.cfg that the user has supplied. */
+export interface ContainerSettings extends ContainerId {
   readonly logLevel: LogLevel;
   readonly warnings: readonly string[];
+}
+
+/** Files that a container's server starts from, if the user supplies none. */
+export interface ContainerFiles extends ContainerSettings {
+  readonly zooCfg: string;
+  /** Text of the JAAS file that zoo.cfg names; undefined without logins. */
+  readonly logins: string | undefined;
 }
 
 /** The configuration and data directories of an image. */
@@ -103,7 +112,7 @@ export function buildContainerFiles(
     // Configure a single-member ensemble, as the official image does.
     servers.push(`server.${id.myId}=localhost:2888:3888`);
   }
-  if (variables.get("ZOOKEEPER_SERVERS") !== undefined && servers.length > 1 && id.idVariable === undefined) {
+  if (variables.get("ZOO_SERVERS") === undefined && servers.length > 1 && id.idVariable === undefined) {
     throw new VariableError(
       "ZOOKEEPER_SERVER_ID",
       "must be set to this server's position in ZOOKEEPER_SERVERS, starting at 1",
@@ -130,10 +139,7 @@ export function buildContainerFiles(
     throw new VariableError(parseConfigKey(broken), "its value has more than one line");
   }
 
-  const warnings: string[] = [];
-  const level = variables.getFirstValue("ZOO_LOG_LEVEL", "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL")?.toUpperCase() ??
-    "INFO";
-  if (!Object.hasOwn(logLevels, level)) warnings.push(`${level} is not a log level: INFO is used`);
+  const { logLevel, warnings } = readLogLevel(variables);
   if (!listsServers && servers.length === 0 && Number(id.myId) > 1) {
     warnings.push(
       `${id.idVariable} is ${id.myId}, but no variable lists the servers: this one runs alone, with data of its own`,
@@ -141,8 +147,15 @@ export function buildContainerFiles(
   }
   const unread = variables.unread.filter((name) => !ownVariables.includes(name));
   if (unread.length > 0) warnings.push(`these variables have no effect: ${unread.join(", ")}`);
-  const logLevel = logLevels[level] ?? "info";
   return { zooCfg: `${lines.join("\n")}\n`, ...id, logins: protection.logins, logLevel, warnings };
+}
+
+export function readLogLevel(variables: Variables): { logLevel: LogLevel; warnings: string[] } {
+  const level = variables.getFirstValue("ZOO_LOG_LEVEL", "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL")?.toUpperCase() ??
+    "INFO";
+  return Object.hasOwn(logLevels, level)
+    ? { logLevel: logLevels[level], warnings: [] }
+    : { logLevel: "info", warnings: [`${level} is not a log level: INFO is used`] };
 }
 
 function parseConfigKey(line: string): string {
@@ -172,11 +185,11 @@ function readExtraConfigLines(variables: Variables): string[] {
   return [...named, ...splitWords(variables.get("ZOO_CFG_EXTRA") ?? "")];
 }
 
-function readId(variables: Variables): Pick<ContainerFiles, "myId" | "idVariable"> {
+export function readId(variables: Variables): ContainerId {
   const idVariable = ["ZOO_MY_ID", "ZOO_SERVER_ID", "ZOOKEEPER_SERVER_ID"].find((name) =>
     variables.get(name) !== undefined
   );
-  if (idVariable === undefined) return { myId: "1", idVariable };
+  if (idVariable === undefined) return defaultId;
   const myId = variables.get(idVariable) ?? "";
   if (!/^\d{1,19}$/.test(myId)) throw new VariableError(idVariable, `"${myId}" is not a server id`);
   return { myId, idVariable };

@@ -13,16 +13,16 @@ import type { Plan } from "./plan.ts";
  * @throws {CliError} If a file cannot be written.
  */
 export function writeFiles(
-  { zooCfg, isSupplied, dataDir, files }: Plan,
+  { zooCfg, dataDir, myId, files }: Plan,
   { skipsMyid = false, check }: { readonly skipsMyid?: boolean; readonly check?: () => void },
 ): string[] {
   const myid = join(dataDir, "myid");
   const texts = new Map<string, string>();
-  if (!isSupplied) {
+  if (files !== undefined) {
     if (files.logins !== undefined) texts.set(join(dirname(zooCfg), "zoo_jaas.conf"), files.logins);
     texts.set(zooCfg, files.zooCfg);
   }
-  if (!skipsMyid && !existsSync(myid)) texts.set(myid, `${files.myId}\n`);
+  if (!skipsMyid && !existsSync(myid)) texts.set(myid, `${myId}\n`);
   const written: string[] = [];
   try {
     for (const [path, text] of texts) {

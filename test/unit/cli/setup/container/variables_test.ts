@@ -232,3 +232,8 @@ test("an empty variable counts as not set", () => {
   expect(filesOf({ ZOO_MY_ID: "", ZOO_SERVER_ID: "3" }).myId).toBe("3");
   expect(filesOf({ ZOOKEEPER_SERVERS: "", ZOO_SERVERS: "a:2888:3888,b:2888:3888" }).myId).toBe("1");
 });
+
+test("beside ZOO_SERVERS, ZOOKEEPER_SERVERS gets only a warning", () => {
+  expect(filesOf({ ZOO_SERVERS: "a:2888:3888,b:2888:3888", ZOOKEEPER_SERVERS: "a,b" }).warnings)
+    .toEqual(["these variables have no effect: ZOOKEEPER_SERVERS"]);
+});
