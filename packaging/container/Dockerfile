@@ -30,5 +30,6 @@ ENV ZOO_CONF_DIR=/conf ZOO_DATA_DIR=/data ZOO_DATA_LOG_DIR=/datalog ZOO_LOG_DIR=
 ENV ZOO_USER=zookeeper
 VOLUME ["/data", "/datalog", "/logs"]
 EXPOSE 2181 2888 3888 8080
-HEALTHCHECK --interval=5s --start-period=20m CMD ["zoon", "health"]
+# No start period: a user's own check would inherit it, and could not fail until its end.
+HEALTHCHECK --interval=5s --retries=18 CMD ["zoon", "health"]
 ENTRYPOINT ["zoon", "container"]

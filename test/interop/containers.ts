@@ -15,6 +15,7 @@ const imageSettings = z.object({
   Healthcheck: z.object({
     Test: z.array(z.string()),
     Interval: z.number().optional(),
+    Retries: z.number().optional(),
     StartPeriod: z.number().optional(),
   }),
 });

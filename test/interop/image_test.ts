@@ -190,8 +190,12 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("the i
     expect(server.process.out).toContain(":2999 data /var/lib/zookeeper/data ");
   });
 
-  test("is checked every 5 s, and has 20 minutes to start", () => {
-    expect(image.settings.Healthcheck).toMatchObject({ Interval: 5e9, StartPeriod: 1200e9 });
+  test("is checked every 5 s, and has no start period that a user's check would inherit", () => {
+    expect(image.settings.Healthcheck).toEqual({
+      Test: ["CMD", "zoon", "health"],
+      Interval: 5e9,
+      Retries: 18,
+    });
   });
 
   test("with a volume only at /data, the next container asks for one at /datalog", async () => {
