@@ -1,6 +1,6 @@
 /** Tools for the files of a server, by the compiled executable and beside a running server. */
 import { afterAll, expect, test } from "bun:test";
-import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary } from "../../packaging/executable/build.ts";
 import { runProcessSync, startProcess } from "../kit/process.ts";
@@ -28,6 +28,20 @@ afterAll(() => server.stop());
 function zoon(...words: string[]) {
   return runProcessSync([binary, ...words]);
 }
+
+test("beside a zoo.cfg, the commands name the copy that they work on", () => {
+  const home = makeTempDir();
+  const copy = join(home, "version-2.rescue");
+  writeFileSync(join(home, "zoo.cfg"), `dataDir=${home}/live\nclientPort=0\n`);
+  cpSync(version2, copy, { recursive: true });
+  expect(zoon("backup", "repair", copy).out).toBe(`The data in ${copy} is intact: nothing was changed\n`);
+  expect(JSON.parse(zoon("backup", "repair", copy, "--json").out).directory).toBe(copy);
+  const bytes = readFileSync(log);
+  bytes[bytes.indexOf("/apple")] ^= 1;
+  writeFileSync(join(copy, "log.1"), bytes);
+  expect(zoon("backup", "repair", copy).out).toContain(`zoon backup save ${copy} FILE`);
+  expect(zoon("backup", "restore", "any.gz", copy).err).toContain(`${copy} already has data`);
+});
 
 test("history names every change of a znode, and no failed one", () => {
   const { code, out } = zoon("history", "/app", "--data-dir", dataDir);

@@ -1,13 +1,19 @@
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { readSurvivingData } from "../../lib/server_files/read_rest.ts";
 import {
   findDiscardedTxns,
   formatDiscardedTxns,
   replaceWithTree,
 } from "../../lib/server_files/replace_data.ts";
-import { findStorage, isMember } from "../../lib/server_files/server_storage.ts";
+import {
+  findStorage,
+  getDataDirectory,
+  isMember,
+  isSetAside,
+} from "../../lib/server_files/server_storage.ts";
 import { refuseIfRunning } from "./restore.ts";
 
 /**
@@ -18,15 +24,14 @@ import { refuseIfRunning } from "./restore.ts";
  */
 export async function repairData(word: string, { json }: { readonly json?: true }): Promise<ExitCode> {
   const storage = findStorage(word);
-  const { config } = storage;
   await refuseIfRunning(
     [storage],
     "If they have a leader, just start this server: it will copy their data. If not, stop them first",
   );
   const { tree, damages, old } = readSurvivingData(storage);
-  const { dataDir } = config.storage;
+  const directory = getDataDirectory(storage);
   const found = {
-    directory: dataDir,
+    directory,
     damages,
     znodes: tree.store.size,
     readUpTo: `0x${zxidToHex(tree.lastProcessedZxid)}`,
@@ -35,7 +40,7 @@ export async function repairData(word: string, { json }: { readonly json?: true 
     writeOut(
       json
         ? `${JSON.stringify({ ...found, oldData: [] })}\n`
-        : `The data in ${dataDir} is intact: nothing was changed\n`,
+        : `The data in ${directory} is intact: nothing was changed\n`,
     );
     return ExitCode.done;
   }
@@ -46,7 +51,9 @@ export async function repairData(word: string, { json }: { readonly json?: true 
     `Kept ${found.znodes} znodes, with all txns up to ${found.readUpTo} that can be read`,
     ...formatDiscardedTxns(givenUp),
     ...oldData.map((directory) => `Old data: ${directory}`),
-    !isMember(storage)
+    isSetAside(storage)
+      ? `Next: zoon backup save ${quoteForShell(directory)} FILE`
+      : !isMember(storage)
       ? "Next: start the server"
       : "Next: start all servers. They copy this data, unless one of them has intact data with all of its txns",
   ];

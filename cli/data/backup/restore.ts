@@ -14,7 +14,7 @@ import {
   type Target,
 } from "../../lib/server_files/replace_data.ts";
 import { findRunningMembers } from "../../lib/server_files/running_members.ts";
-import { findStorage, type ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { findStorage, getDataDirectory, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 
 export interface RestoreFlags {
   readonly moveOld?: true;
@@ -43,7 +43,7 @@ export async function restoreBackup(
   const occupied = targets.find(({ old }) => old.files.length > 0);
   if (occupied !== undefined && !moveOld) {
     throw failure(
-      `${occupied.config.storage.dataDir} already has data, such as ${
+      `${getDataDirectory(occupied)} already has data, such as ${
         occupied.old.files.at(-1)
       }. Add --move-old to move the files ` +
         "to a directory beside it",
@@ -57,7 +57,7 @@ export async function restoreBackup(
   const moved = replaceWithTree(tree, targets);
   const restored = {
     file,
-    directories: targets.map(({ config }) => config.storage.dataDir),
+    directories: targets.map(getDataDirectory),
     backupZxid: `0x${zxidToHex(zxid)}`,
     zxid: `0x${zxidToHex(tree.lastProcessedZxid)}`,
     znodes: tree.store.size,

@@ -14,7 +14,7 @@ import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { replaceWithTree } from "../../lib/server_files/replace_data.ts";
-import { findStorage, type ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { findStorage, getDataDirectory, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 import { makeOnlyMember } from "./list_only.ts";
 import { type OtherMember, probeMember } from "./other_member.ts";
 import { readSource, type Source } from "./sources.ts";
@@ -139,9 +139,7 @@ function refuseForeignData([first, ...rest]: readonly Source[]): void {
   );
   if (at < 0) return;
   throw failure(
-    `The data in ${
-      rest[at].storage.config.storage.dataDir
-    } belongs to a different ensemble than the data in ` +
-      `${first.storage.config.storage.dataDir}: name only one of them`,
+    `The data in ${getDataDirectory(rest[at].storage)} belongs to a different ensemble than the data in ` +
+      `${getDataDirectory(first.storage)}: name only one of them`,
   );
 }

@@ -8,6 +8,7 @@ import { showTime } from "../../lib/kit/text/times.ts";
 import { formatDiscardedTxns, formatZxidRange } from "../../lib/server_files/replace_data.ts";
 import type { OtherMember } from "./other_member.ts";
 import type { Source } from "./sources.ts";
+import { getDataDirectory } from "../../lib/server_files/server_storage.ts";
 
 const columns = [
   { title: "server" },
@@ -43,7 +44,7 @@ export function formatFoundData(
   );
   return joinLines([
     ...formatTableLines(columns, rows),
-    ...(sources.length > 1 ? [`The best data is in ${best.storage.config.storage.dataDir}.`] : []),
+    ...(sources.length > 1 ? [`The best data is in ${getDataDirectory(best.storage)}.`] : []),
     ...damages,
     ...others.map(({ id, host, answers, seen }) =>
       `Server ${id} (${host}) ${answers ? "answers on its" : "does not answer:"} ${seen}`
@@ -76,7 +77,9 @@ export function formatRecoveryPlan(
       ) => `- ${line}.`);
     })),
     ...newer.map(({ storage }) =>
-      `- ${storage.config.storage.dataDir} has newer txns, but is damaged. To keep them, repair it first: zoon backup repair`
+      `- ${
+        getDataDirectory(storage)
+      } has newer txns, but is damaged. To keep them, repair it first: zoon backup repair`
     ),
     ...(damages.length === 0 ? [] : [
       "- The damaged data is lost, too. If a server with intact data survives, use that one instead.",

@@ -55,6 +55,16 @@ export function findStorage(word: string): ServerStorage {
   }
 }
 
+/** True for a directory such as `version-2.rescue`. No server uses it, whatever a zoo.cfg beside it says. */
+export function isSetAside({ dirs }: ServerStorage): boolean {
+  return basename(dirs.snapshots) !== "version-2";
+}
+
+/** @returns The directory that messages name for this data. */
+export function getDataDirectory(storage: ServerStorage): string {
+  return isSetAside(storage) ? storage.dirs.snapshots : storage.config.storage.dataDir;
+}
+
 /** True if the server is a member of an ensemble. Without its zoo.cfg, a file named `myid` suggests so. */
 export function isMember({ config, isConfigured }: ServerStorage): boolean {
   return isConfigured ? config.ensemble !== undefined : existsSync(join(config.storage.dataDir, "myid"));
@@ -62,11 +72,11 @@ export function isMember({ config, isConfigured }: ServerStorage): boolean {
 
 /** @returns Advice for an operator whose server has damaged data. */
 export function adviseOnDamage(storage: ServerStorage): string {
-  const { configFile, storage: { dataDir } } = storage.config;
-  return isMember(storage)
+  const configFile = isSetAside(storage) ? undefined : storage.config.configFile;
+  return isMember(storage) && !isSetAside(storage)
     ? "start it together with the other members: it copies the data of their leader. If it cannot, zoon status says what to do"
     : `put missing files back, restore a backup, or continue with the data that is still readable: zoon backup repair ${
-      quoteForShell(configFile ?? dataDir)
+      quoteForShell(configFile ?? getDataDirectory(storage))
     }`;
 }
 
