@@ -59,8 +59,8 @@ export function defineServerCommand() {
     // Has no effect. zkServer.sh passes it, for watchdogs that search the list of processes.
     .addOption(new Option("--main-class <name>").hideHelp())
     .addHelpText("after", more)
-    .action(async (file, flags) => {
-      if (flags.sampleConfig) return (await import("./print_sample.ts")).printSample();
+    .action(async (file, flags, command) => {
+      if (flags.sampleConfig) return (await import("./print_sample.ts")).printSample(command);
       const { runServer } = await import("../lib/servers/run_server.ts");
       await runServer(file, flags);
     });

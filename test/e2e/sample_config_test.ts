@@ -7,6 +7,7 @@ import { connect } from "../../mod.ts";
 import { root } from "../../packaging/repository.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { runZoon } from "../kit/zoon.ts";
 
 const sample = join(root, "conf/zoo_sample.cfg");
 
@@ -29,4 +30,15 @@ test("it is valid with all of its optional lines, too", () => {
   expect(findings).toEqual([]);
   expect(config?.ensemble?.membership.servers.length).toBe(3);
   expect(config?.http.metrics?.port).toBe(7000);
+});
+
+test.each([
+  [[], ""],
+  [
+    ["zoo.cfg", "--data-dir", "d", "--client-port", "1"],
+    "zoon: warning: --sample-config always prints the same text, and ignores zoo.cfg, --client-port, --data-dir\n",
+  ],
+])("--sample-config prints it, and names what it ignores of %j", async (words, err) => {
+  expect(await runZoon(["server", "--sample-config", ...words]))
+    .toMatchObject({ code: 0, out: readFileSync(sample, "utf8"), err });
 });

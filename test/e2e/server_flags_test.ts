@@ -25,6 +25,12 @@ describe("server", () => {
   ]);
 });
 
+test("server --console-write alone gets a warning", async () => {
+  await using server = startZoon("server --client-port 0 --console-write", { cwd: makeTempDir() });
+  await server.line(/^ready /);
+  expect((await server.stop()).err).toContain("--console-write has no effect without --console");
+});
+
 test("server --console opens that port, and --console-write lets the console write", async () => {
   const port = await freePort();
   const words = `server --client-port 0 --data-dir d --console ${port} --console-write`;

@@ -42,6 +42,9 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   logger.info("Memory for this server", { MiB: Math.floor(memory.bytes / 2 ** 20), source: memory.source });
   for (const { level, message, fields } of notices) logger[level](message, fields);
   warnOfManyWorkers(workers, logger);
+  if (flags.consoleWrite && flags.console === undefined) {
+    logger.warn("--console-write has no effect without --console PORT");
+  }
   // Warn of volatile directories only if there is a config file: without one, the server is just a trial.
   for (const { key, path, reason } of file === undefined ? [] : findVolatileDirectories(config)) {
     logger.warn(`The data will be lost: set ${key} to another directory, and move the data there`, {
