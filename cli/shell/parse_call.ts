@@ -67,7 +67,7 @@ export function parseCall(
   // `check` needs no real path or data, so it can run even if those operands are placeholders.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
-  const warnings: string[] = [];
+  const warnings = command.findWarnings?.(call, words) ?? [];
   for (let at = 0; at < placed.length; at++) {
     for (const warning of findOperandWarnings(command, at, placed[at], context)) warnings.push(warning);
   }
@@ -288,10 +288,16 @@ function placeOperands(
   if (excess === undefined) return operands;
   const parts = guessDataWords(command, words, operands, flags);
   const advice = parts.length < 2 ? "" : `; ${suggestQuoting(command.name, words, parts)}`;
-  throw usageError(
-    command,
-    `${command.name} does not take ${excess.quoted}${advice}`,
-  );
+  const asVersion = excess === operands.at(-1) ? formatVersionHint(command, flags, excess) : "";
+  throw usageError(command, `${command.name} does not take ${excess.quoted}${advice}${asVersion}`);
+}
+
+/** @returns A hint to add to the error, if the last word may be a version. ZooKeeper 3.4 expects it there. */
+function formatVersionHint(command: ShellCommand, flags: Call["flags"], last: Word): string {
+  const mayBeNumber = last.isPending || /^(?:-1|\d+)$/.test(last.text);
+  const hasVersion = flags.version !== undefined || command.operands.at(-1)?.name === "version";
+  if (!("version" in flags) || hasVersion || flags.parents === true || !mayBeNumber) return "";
+  return `\nIf ${last.quoted} is the expected version, write -v ${last.hasValue ? "before it" : last.text}`;
 }
 
 /** @returns For a line with too many operands: the words that were probably meant as the data. */

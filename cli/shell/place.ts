@@ -37,10 +37,12 @@ export function refuseEmptyVariable({ emptyPart }: Word): void {
   );
 }
 
+export const notAPattern = "* in a path is part of the name, not a pattern";
+
 /** @returns A warning if a path may name a different znode than the user intended. */
 export function findPathWarnings({ text, source: { uses, unquoted } }: Word, place: string | null): string[] {
   const warnings = unquoted.includes("*")
-    ? ["* in a path is part of the name, not a pattern; if this is intended, put the path in single quotes"]
+    ? [`${notAPattern}; if this is intended, put the path in single quotes`]
     : [];
   for (const use of uses) {
     const problem = use.value.isPath === true ? null : findValueProblem(use, text, place);

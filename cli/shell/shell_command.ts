@@ -191,6 +191,8 @@ export interface Shell {
   watcher(path: string): WatchListener;
   /** Records that the session has created an ephemeral znode. */
   onEphemeral(path: string): void;
+  /** Call if this znode does not exist, and the command reports no error for that. */
+  onMissing(path: string): void;
   /**
    * @throws {CliError} Once, if a script's session has expired with ephemeral znodes: the script relies
    *   on them.
@@ -286,6 +288,8 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly inTransaction?: StepSpec<F> | "runs";
   /** Finds flags and operands that do not go together, before anything is sent. @throws {CliError} */
   check?(call: Call<F>): void;
+  /** @returns Warnings about words that may not be read as the user intended. */
+  findWarnings?(call: Call<F>, words: readonly Word[]): string[];
   /**
    * What the check of a script does in place of `run`. "runs" is `run` itself, for a command that needs no
    * server. Absent: nothing.

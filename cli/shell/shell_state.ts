@@ -26,6 +26,8 @@ import {
   watchEventToJson,
 } from "./watch_text.ts";
 import { checkDataSize, needsRaisedMaxBuffer } from "../lib/kit/connect/large_requests.ts";
+import { showText } from "../lib/kit/text/show.ts";
+import { notAPattern } from "./place.ts";
 
 /** A long result is written in pieces of this number of characters. */
 const chunkChars = 64 * 1024;
@@ -164,7 +166,7 @@ export class ShellState implements Shell {
     } catch (error) {
       // The error's advice names the current version, which a pipelined line may have changed.
       const isOutdated = error instanceof BadVersionError && writesSent !== this.#writesSent;
-      throw await explainRefusal(error, isOutdated ? null : this.session.ready);
+      throw await explainRefusal(error, isOutdated ? null : this.session.ready, "parents" in command.flags);
     }
   }
 
@@ -224,6 +226,13 @@ export class ShellState implements Shell {
     this.hasWatched = true;
     if (this.host.source === "words" && this.host.isZkCli !== true) this.warn(formatWatchEndNotice(path));
     return this.#onEvent;
+  }
+
+  onMissing(path: string): void {
+    // A line gets this warning from its quotes. The words of a single command have lost theirs.
+    if (this.host.source === "words" && path.includes("*")) {
+      this.warn(`${notAPattern}; ${showText(path)} does not exist`);
+    }
   }
 
   onEphemeral(path: string): void {

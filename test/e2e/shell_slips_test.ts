@@ -3,7 +3,8 @@ import { beforeAll, describe, expect, test } from "bun:test";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { runProcess, startProcess } from "../kit/process.ts";
+import { unshare } from "../kit/namespaces.ts";
+import { runProcess, runProcessSync, startProcess } from "../kit/process.ts";
 import { startProxy } from "../kit/proxy.ts";
 import { until } from "../kit/wait.ts";
 import { runShell, startOwnServer, useShellFixture, withoutReport } from "./shell_harness.ts";
@@ -26,6 +27,20 @@ test("a warning is printed once with its line, and --strict runs nothing", async
     err: "stdin: warning: No line uses the value of --var ENV\n" +
       "stdin, line 2: warning: $env is not set, so it stays as it is; did you mean $ENV?\n",
   });
+});
+
+test("the client does not repeat the warning of a line that was sent ahead", async () => {
+  const { err } = await run("ls /\ncreate /ahead v digest:u:pw:r", "-k");
+  expect(err).toMatch(/^stdin, line 2: warning: .*lets nobody in.*\n$/);
+});
+
+// The number is also an IPv4 address, so the command gets a network without routes.
+const hasOwnNetwork = Bun.which("unshare") !== null &&
+  runProcessSync([...unshare("--net"), "true"]).code === 0;
+
+test.skipIf(!hasOwnNetwork)("a port in place of a host is pointed out", async () => {
+  const { err } = await runProcess([...unshare("--net"), zoonBinary, "shell", "-s", "2183", "ls", "/"]);
+  expect(err).toContain("write 127.0.0.1:2183");
 });
 
 test("a seed script writes nothing when it runs again", async () => {

@@ -7,6 +7,7 @@ import { keeperPaths } from "../../../src/protocol/keeper_features.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import { failure } from "./errors.ts";
 import { formatZkError } from "./error_text.ts";
+import { quoteForShell } from "./text/shell_word.ts";
 import { awaitWithTimeout } from "./within.ts";
 
 /** Time limit for asking the server about a refusal, in ms. Without a reply, Apache's message is printed. */
@@ -15,11 +16,18 @@ const lookTimeoutMs = 1_000;
 /**
  * @param error What a command threw.
  * @param client The session if it can be asked at this moment.
+ * @param hasParentsFlag True if the command can create missing parents itself, with `-p`.
  * @returns The error to show: the same one if nothing can be added.
  */
-export async function explainRefusal(error: unknown, client: ZooKeeper | null): Promise<unknown> {
+export async function explainRefusal(
+  error: unknown,
+  client: ZooKeeper | null,
+  hasParentsFlag = false,
+): Promise<unknown> {
   if (!(error instanceof ZkError) || error instanceof MultiError) return error;
-  const look = client === null ? null : explainByAskingServer(error, client).catch(() => null);
+  const look = client === null
+    ? null
+    : explainByAskingServer(error, client, hasParentsFlag).catch(() => null);
   const sentence = await awaitWithTimeout(look, lookTimeoutMs) ?? explainLocally(error);
   if (sentence === null) return error;
   return failure(sentence, {
@@ -31,7 +39,11 @@ export async function explainRefusal(error: unknown, client: ZooKeeper | null): 
 }
 
 /** @returns An explanation that needs a request to the server; null if it would add nothing. */
-async function explainByAskingServer(error: ZkError, client: ZooKeeper): Promise<string | null> {
+async function explainByAskingServer(
+  error: ZkError,
+  client: ZooKeeper,
+  hasParentsFlag: boolean,
+): Promise<string | null> {
   const { op, path } = error;
   if (path === null) return null;
   switch (error.code) {
@@ -42,9 +54,12 @@ async function explainByAskingServer(error: ZkError, client: ZooKeeper): Promise
           : `The chroot ${client.chroot} of the connection string does not exist; create / "" creates it`;
       }
       if (op === "setData") return `set only replaces data; set -p creates ${path} if it is missing`;
-      return op === "create"
-        ? `Cannot create ${path}: its parent ${parentPath(path)} does not exist; create -p creates it, too`
-        : null;
+      if (op !== "create") return null;
+      const parent = parentPath(path);
+      const remedy = hasParentsFlag
+        ? "create -p creates it, too"
+        : `first run: create -p ${quoteForShell(parent)}`;
+      return `Cannot create ${path}: its parent ${parent} does not exist; ${remedy}`;
     }
     case ErrorCode.badVersion: {
       const stat = await client.exists(path);

@@ -25,7 +25,8 @@ export const deleteCommand = defineCommand({
   examples: ["delete /a", "delete -v 3 /a", "delete --if-exists /a"],
   sendsAtOnce: (call, isPipeline) => isPipeline || readExpectedVersion(call) === -1,
   writes: true,
-  async run(call, { client }) {
+  async run(call, shell) {
+    const { client } = shell;
     const path = call.text(0);
     const deleting = client.delete(path, readExpectedVersion(call));
     const found = call.flags["if-exists"] ? client.exists(path).catch(() => undefined) : undefined;
@@ -37,6 +38,7 @@ export const deleteCommand = defineCommand({
       const isMissing = error instanceof NoNodeError ||
         (error instanceof NoAuthError && await found === null);
       if (found === undefined || !isMissing) throw error;
+      shell.onMissing(path);
       return buildAnswer(call, false);
     }
   },

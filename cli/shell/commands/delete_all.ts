@@ -48,8 +48,10 @@ export const deleteAllCommand = defineCommand({
         done.push({ path, deleted });
       } catch (error) {
         if (!(error instanceof NoNodeError)) throw error;
-        if (call.flags["if-exists"]) done.push({ path, deleted: 0 });
-        else if (paths.length === 1) throw error;
+        if (call.flags["if-exists"]) {
+          shell.onMissing(path);
+          done.push({ path, deleted: 0 });
+        } else if (paths.length === 1) throw error;
         else missing.push(formatZkError(error));
       }
     }

@@ -16,6 +16,10 @@ const flags = {
   "with-data": { about: "Print each path with its data" },
 } as const satisfies FlagTable;
 
+/** Words of Unix's `find` that pass for `-d` or `-n` with a value. */
+const unixWords =
+  /^-(?:daystart|delete|depth|newer(?:[aBcm][aBcmt])?|no(?:group|ignore_readdir_race|leaf|t|user|warn))$/;
+
 /** Not in Apache's shell. */
 export const findCommand = defineCommand({
   name: "find",
@@ -28,6 +32,13 @@ export const findCommand = defineCommand({
     "--with-data prints a line for each znode: its path, a tab, and its data with escapes such as \\n. " +
     "With --json, the znodes field has one object per znode, with path, data and encoding.",
   examples: ["find /app -n '*.json'", "find / -e", "find /config -d 10.0.0.7", "find /config --with-data"],
+  findWarnings: ({ flags: { name, data } }, words) =>
+    words.filter(({ bare }) => unixWords.test(bare) && [`-n${name}`, `-d${data}`].includes(bare))
+      .map(({ bare }) =>
+        `${bare} is read as ${bare.slice(0, 2)} ${
+          bare.slice(2)
+        }; unlike Unix's find, this one only lists znodes: see help find`
+      ),
   async run(call, shell) {
     const path = call.text(0);
     const { client } = shell;

@@ -157,7 +157,10 @@ class Waiting {
     const { gone, change, data, children } = this.#flags;
     const watching = { watch: this.#onEvent };
     let stat = await client.exists(path, watching);
-    if (this.#first === undefined) this.#first = stat;
+    if (this.#first === undefined) {
+      this.#first = stat;
+      if (stat === null) this.#shell.onMissing(path);
+    }
     if (gone) return stat === null ? null : "still exists";
     try {
       if (stat !== null && (change || children !== undefined)) {

@@ -112,6 +112,8 @@ export class Interpreter implements LineRunner {
       return null;
     }
     if (needsRaisedMaxBuffer(call.data?.length)) return null;
+    // The client warns as it sends, which is before this line's turn to print.
+    for (const message of statement.warnings) printedWarnings.add(message);
     const warned = (report: Report) => () => {
       this.#warn(statement, line);
       return report();

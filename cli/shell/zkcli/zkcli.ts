@@ -17,6 +17,7 @@ import { formatWatchEvent } from "../watch_text.ts";
 import { parseApacheCall, parseAsZoonCall, parseJavaInt, Uncaught } from "./apache_call.ts";
 import { type ApacheCommand, apacheCommands, formatApacheUsage } from "./apache_commands.ts";
 import { splitAsApache } from "./apache_syntax.ts";
+import { Word } from "../words.ts";
 
 const notFound = 127;
 
@@ -92,6 +93,8 @@ export class ZkCli implements LineRunner {
     const call = apache === undefined || command.name === "reconfig"
       ? parseAsZoonCall(command, words)
       : parseApacheCall(command, apache, words, shell);
+    const warnings = command.findWarnings?.(call, words.map((word) => new Word(word))) ?? [];
+    for (const warning of warnings) shell.warn(warning);
     const run = apache?.runOf?.(call) ?? command.run;
     try {
       this.#print(command, call, await shell.run({ ...command, run }, call));

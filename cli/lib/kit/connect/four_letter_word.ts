@@ -71,7 +71,7 @@ export function sendFourLetterWord(
     const settle = (answer: WordAnswer) => {
       clearTimeout(timer);
       socket.destroy();
-      done(answer);
+      done(answer.kind === "text" ? answer : { ...answer, problem: answer.problem + formatPortHint(host) });
     };
     const fail = (problem: string) => settle({ kind: "problem", problem, nothingListens: false });
     const timer = setTimeout(() => fail(describeSilence(step, timeoutMs)), timeoutMs);
@@ -93,6 +93,12 @@ export function sendFourLetterWord(
     });
     socket.on("close", () => settle({ kind: "text", text: Buffer.concat(chunks).toString("utf8") }));
   });
+}
+
+/** @returns A hint to add to the problem, if the user seems to have given a port in place of the host. */
+function formatPortHint(host: string): string {
+  const isPort = /^[1-9]\d*$/.test(host) && Number(host) <= 65535;
+  return isPort ? `; ${host} is read as a host. For that port of this machine, write 127.0.0.1:${host}` : "";
 }
 
 /** The stage that a request has reached. */

@@ -4,10 +4,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
+import { Interpreter } from "../../../../cli/shell/script/interpreter.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
 import { Chance } from "../../../kit/chance.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
+import { MemoryServer } from "../memory_server.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
 
@@ -74,6 +76,10 @@ describe("a warning", () => {
     ["echo a > file", "> stays"],
     ["create /a/{x,y}", "{x,y} is not expanded"],
     ["deleteall --if-exists /a/*", "not a pattern"],
+    ["find /a -name 'b*' -delete", "-delete is read as -d elete"],
+    ["find /a -depth", "-depth is read as -d epth"],
+    ["find /a -not -e", "-not is read as -n ot"],
+    ["find -newermt /a", "-newermt is read as -n ewermt"],
     ["create /a #comment", "not a comment"],
     ["deleteall /tenants/$v", "$v has a slash"],
     ["cd /tenants\ndeleteall $v", "$v has a slash"],
@@ -99,6 +105,9 @@ describe("a warning", () => {
     "reconfig -add server.4=zk4:2888:3888;2181",
     "x = create /b\ncd $v\nget $x\nget $v/c",
     "find /a -n *.json",
+    "find /a -d elete -nfoo",
+    "find /a -d -delete",
+    "get --raw -s /a",
     "export /a DIR/new.json\nimport /b DIR/new.json",
     "a = create -s /n-\nb = create -s /n-\nmv $a $b/x",
     "x = get /a\ncd $x\nget y\nset $x -f DIR/$x\nset -v ${x.version} /b$x -b $x",
@@ -172,6 +181,70 @@ test.each([
   const finding = (await findingsOf(line, { secret: "hunter2" })).at(-1);
   expect(finding).toContain(`put data with spaces in quotes${advice}`);
   expect(finding).not.toContain("hunter2");
+});
+
+test.each([
+  ["set /a new 0", "write -v 0"],
+  ["set /a new -1", "write -v -1"],
+  ["setAcl /a world:anyone:r 3", "write -v 3"],
+  ["x = get /a\nset /a new ${x.version}", "write -v before it"],
+  ["set /a new day", undefined],
+  ["set /a 1 2 3", undefined],
+  ["set -v 1 /a new 0", undefined],
+  ["set -p /a new 0", undefined],
+  ["delete /a 1 2", undefined],
+  ["expect /a new 0", undefined],
+])("the advice on a version in %j is %p", async (script, advice) => {
+  const [finding] = await findingsOf(script);
+  expect(/write -v .*/.exec(finding)?.[0]).toBe(advice);
+});
+
+test.each([
+  ["deleteall --if-exists /a/* /x", true],
+  ["deleteall --if-exists --dry-run /a/*", true],
+  ["delete --if-exists /a/b*", true],
+  ["wait --gone /a/*", true],
+  ["wait --children 0 /a/*", true],
+  ["deleteall --if-exists /star* /x", false],
+  ["delete --if-exists /star*", false],
+])("the single command %s warns of its *: %p", async (line, warns) => {
+  const client = await new MemoryServer().connect();
+  await client.create("/star*");
+  const { interpreter, seen } = shellOn(client, { source: "words" });
+  expect(await interpreter.runWords(line.split(" "))).toBe(0);
+  expect(seen.err.match(/not a pattern/g) ?? []).toHaveLength(warns ? 1 : 0);
+});
+
+test.each([
+  ["get --raw -s /a", "-s has no effect with --raw\n"],
+  ["get --raw -bx /a", "-b and -x have no effect with --raw\n"],
+  ["get --json -b /a", "-b has no effect with --json\n"],
+  ["get --json --raw -s /a", "--raw has no effect with --json\n"],
+  ["get --json -s /a", ""],
+  ["get -x -b /a", ""],
+  ["deleteall --if-exists '/a/*'", ""],
+])("%s succeeds, and warns %j", async (line, warning) => {
+  const { run, seen } = shellOn(fakeZooKeeper(new FakeTree().add("/a")));
+  expect([await run(line), seen.err]).toEqual([0, warning]);
+});
+
+test.each(["cp /a", "mv /a"])("%s without the target's parent works after its advice", async (start) => {
+  const { run, seen } = shellOn(await new MemoryServer().connect());
+  const line = `${start} '/backup/day 1/a'`;
+  expect([await run("create /a"), await run(line)]).toEqual([0, 1]);
+  expect([await run(/create -p .*/.exec(seen.err)![0]), await run(line)]).toEqual([0, 0]);
+});
+
+test("create without a parent is advised to use its own -p", async () => {
+  const { run, seen } = shellOn(await new MemoryServer().connect());
+  await run("create /a/b");
+  expect(seen.err).toEndWith("create -p creates it, too\n");
+});
+
+test("--strict --keep-going does not run a line that it refuses", async () => {
+  const tree = new FakeTree().add("/a*");
+  const interpreter = new Interpreter(shellOn(fakeZooKeeper(tree)).shell, { isStrict: true });
+  expect([await runAll(interpreter, ["delete /a*"]), tree.requests]).toEqual([2, []]);
 });
 
 test("a path that Git Bash has rewritten gets the name of its switch", async () => {

@@ -32,7 +32,7 @@ describe("explainRefusal()", () => {
       fakeZooKeeper(tree()),
     );
     expect(error.message).toBe(
-      "Cannot create /no/such/x: its parent /no/such does not exist; create -p creates it, too",
+      "Cannot create /no/such/x: its parent /no/such does not exist; first run: create -p /no/such",
     );
     expect(error).toMatchObject({
       code: "NONODE",
