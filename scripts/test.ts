@@ -38,7 +38,7 @@ const quickE2e = [
   "smoke",
   "top",
 ].map((name) => `test/e2e/${name}_test.ts`);
-const quickConformance = ["acl", "multi", "session", "watch"].map((name) =>
+const quickConformance = ["acl", "multi", "quota", "session", "set_watches", "watch"].map((name) =>
   `test/conformance/${name}_test.ts`
 );
 /** The simulator's own tests in a quick run. */

@@ -8,7 +8,7 @@ function listMutations(file: string, test: string, bugs: Record<string, [string,
   return Object.entries(bugs).map(([bug, [from, to]]) => ({ bug, file, from, to, noticedBy: [test] }));
 }
 
-/** The shell, the bench and `zoon watch`. */
+/** The shell, the bench, the client's watches and `zoon watch`. */
 export const commands: readonly Mutation[] = [
   ...listMutations("cli/shell/commands/set.ts", transactions, {
     "set -v is ignored in a transaction": ["call.data, call.flags.version),", "call.data),"],
@@ -29,6 +29,18 @@ export const commands: readonly Mutation[] = [
     "the version after the path of delete is ignored in a transaction": [
       "multi.delete(call.text(0), readExpectedVersion(call))",
       "multi.delete(call.text(0), call.flags.version)",
+    ],
+  }),
+  ...listMutations("cli/shell/commands/wait.ts", "test/unit/cli/shell/flag_table_test.ts#wait --children", {
+    "wait --children waits on if there are more": [
+      "stat.numChildren < children",
+      "stat.numChildren !== children",
+    ],
+  }),
+  ...listMutations("cli/shell/script/interpreter.ts", "test/unit/cli/shell/slips_test.ts", {
+    "--strict -k runs a line that it has refused": [
+      "if (statement.warnings.length > 0 && this.#isStrict) return null;",
+      "",
     ],
   }),
   ...listMutations("cli/shell/commands/script.ts", transactions, {
@@ -97,6 +109,12 @@ export const commands: readonly Mutation[] = [
     "bench check demands 95 % of the rate": ["conditions, rateMin } }", "conditions } }"],
   }),
 
+  ...listMutations("src/client/watch_registry.ts", "test/unit/client/client_watches_test.ts", {
+    "removing a listener ends another listener's watch of another kind": [
+      "known.size > (known.has(listener) ? 1 : 0)",
+      "known.size > 1",
+    ],
+  }),
   ...listMutations("cli/coordinate/watch/run.ts", "test/unit/cli/coordinate/watch_test.ts", {
     "each change during a run starts the command": [
       "if (this.#command.length > 0) this.#pending.length = 0;",

@@ -230,6 +230,22 @@ test("removing one of several listeners sends no request", async () => {
   expect([one.types().length, two.types()]).toEqual([1, ["NodeCreated"]]);
 });
 
+test("removing all watches of a listener spares another listener's watch of another kind", async () => {
+  const { world, client, connection } = await connectFake();
+  const [one, two] = [recorder(), recorder()];
+  const watching = [client.getData("/a", { watch: one.listen }), client.exists("/a", { watch: two.listen })];
+  await world.settle();
+  connection.reply(connection.expect(OpCode.getData), { body: dataBody("x") });
+  connection.reply(connection.expect(OpCode.exists), { code: -101 });
+  await Promise.all(watching);
+  void client.removeWatches("/a", "any", { listener: one.listen });
+  await world.settle();
+  expect(connection.requests).toEqual([]);
+  connection.notify(EventType.nodeCreated, "/a");
+  await world.settle();
+  expect([one.types(), two.types()]).toEqual([["DataWatchRemoved"], ["NodeCreated"]]);
+});
+
 test("removeWatches() without such a watch fails without a request", async () => {
   const session = await connectFake();
   await watchAll(session, () => {});
