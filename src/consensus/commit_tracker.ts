@@ -3,7 +3,8 @@ import type { Quorum, ServerId } from "../quorum/quorum.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 
 /**
- * Callbacks from a {@link CommitTracker} to its host. They only queue work, and never re-enter the tracker.
+ * Callbacks from a {@link CommitTracker} to its host. For a reconfiguration, `commit` re-enters the tracker:
+ * it calls `onReconfigCommitted`, which may commit later proposals before it returns.
  */
 export interface CommitTrackerEffects {
   /** The proposal is durable on a quorum. Called for each proposal, in zxid order. */
