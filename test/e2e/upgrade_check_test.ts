@@ -1,5 +1,5 @@
 /** `zoon upgrade-check` on servers and on files. */
-import { readdirSync, truncateSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import type { ServerEvidence } from "../../cli/lib/servers/server_evidence.ts";
@@ -42,6 +42,16 @@ test("a server of this version needs nothing, and its files load while it runs",
   }
   const damaged = await check(conf);
   expect(damaged).toMatchObject({ code: 1, plan: { mayUpgrade: false } });
+});
+
+test("data that cannot be read is neither missing nor damaged", async () => {
+  const dataDir = makeTempDir();
+  writeFileSync(join(dataDir, "zoo.cfg"), `dataDir=${dataDir}\nclientPort=2181\n`);
+  mkdirSync(join(dataDir, "version-2"));
+  symlinkSync("currentEpoch", join(dataDir, "version-2", "currentEpoch"));
+  expect((await check(dataDir)).plan.obstacles).toMatchObject([
+    { seen: expect.stringContaining("ELOOP"), advice: expect.stringContaining("run this command again") },
+  ]);
 });
 
 function apache(server: string, mode: "leader" | "follower", synced?: string): ServerEvidence {

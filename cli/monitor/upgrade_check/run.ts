@@ -1,5 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { DiskError } from "../../../src/base/disk.ts";
 import { readEnvFiles } from "../../../src/config/env_files.ts";
 import { unknownGuardKeys } from "../../../src/config/key_report.ts";
 import { isAboutSecurity } from "../../../src/config/keys.ts";
@@ -7,6 +8,7 @@ import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { resolveText } from "../../../src/config/shell_script.ts";
 import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { findMisplacedData } from "../../lib/checks/data_checks.ts";
@@ -100,6 +102,22 @@ function planForFiles(path: string): UpgradePlan {
       changes,
     };
   }
+  try {
+    return planForData(config, changes);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    const seen = `${error.path}: ${error.reason}`;
+    const advice = "correct that, or run this command again as the server's user";
+    return {
+      obstacles: [{ severity: "error", where: config.storage.dataDir, seen, advice }],
+      order: [],
+      changes,
+    };
+  }
+}
+
+/** @throws {DiskError} If the data cannot be read. */
+function planForData(config: ServerConfig, changes: UpgradePlan["changes"]): UpgradePlan {
   const { dataDir, dataLogDir } = config.storage;
   const misplaced = findMisplacedData(config);
   if (misplaced !== undefined) {
@@ -114,8 +132,8 @@ function planForFiles(path: string): UpgradePlan {
   // The files do not show what the other members run.
   const first = config.ensemble !== undefined && config.storage.snapshotSizeFactor >= 0 &&
     { first: `If the ensemble still has Apache servers, first ${snapshotOnlyAdvice}` };
-  if (![dataDir, dataLogDir].some((directory) => existsSync(join(directory, "version-2")))) {
-    return { obstacles, ...first, order: [], changes, data: `${dataDir} has no data yet` };
+  if (![dataDir, dataLogDir].some((directory) => nodeDisk.exists(join(directory, "version-2")))) {
+    return { obstacles: [], ...first, order: [], changes, data: `${dataDir} has no data yet` };
   }
   const data = loadData(config);
   if ("problem" in data) {
@@ -126,11 +144,10 @@ function planForFiles(path: string): UpgradePlan {
       changes,
     };
   }
-  if (config.tree.bytesMax === undefined) {
-    obstacles.push(...checkTreeFitsLimit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax)));
-  }
   return {
-    obstacles,
+    obstacles: config.tree.bytesMax === undefined
+      ? checkTreeFitsLimit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax))
+      : [],
     ...first,
     order: [],
     changes,
