@@ -143,6 +143,7 @@ const ownKeys = [
   "zk_sick",
   "zk_recent_elections",
   "zk_recent_fsync_ms",
+  "zk_recent_looking_count",
   "zk_tree_bytes",
   "zk_max_tree_bytes",
   "zk_tree_full_refused_writes",

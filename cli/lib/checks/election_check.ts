@@ -9,8 +9,33 @@ const recentElectionsMin = 6;
 /** Threshold for servers that report only their total number of elections since startup. */
 const countedElectionsMin = 10;
 
-/** Finds an ensemble that elects a leader again and again. */
 export function checkElections(servers: readonly ServerEvidence[]): Finding[] {
+  const elections = findFrequentElections(servers);
+  return elections.length > 0 ? elections : servers.flatMap(findFrequentRejoins);
+}
+
+/** Finds a learner that loses its leader again and again. */
+function findFrequentRejoins({ server, figures }: ServerEvidence): Finding[] {
+  if (figures === undefined || figures.get("server_state") === "leader") return [];
+  const recent = figures.get("recent_looking_count");
+  const count = Number(recent ?? figures.get("looking_count"));
+  // Apache's `uptime` restarts whenever the server joins a leader.
+  const isFrequent = recent === undefined
+    ? count >= countedElectionsMin && Number(figures.get("uptime")) <= recentMs
+    : count >= recentElectionsMin;
+  return !isFrequent ? [] : [{
+    severity: "warning",
+    where: server,
+    seen: `it often loses its leader: it has looked for one ${count} times ${
+      recent === undefined ? "since its start" : "in the last five minutes"
+    }`,
+    advice: "its log and the leader's say why each connection ended. Look for pauses of its machine, " +
+      "a slow or full disk, and dropped packets",
+  }];
+}
+
+/** Finds an ensemble that elects a leader again and again. */
+function findFrequentElections(servers: readonly ServerEvidence[]): Finding[] {
   const readTimes = (name: string) => servers.flatMap(({ figures }) => figures?.get(name) ?? []).map(Number);
   // Apache and earlier releases also count a follower's attempts to rejoin a leader that has stayed.
   const leaderTimes = readTimes("leader_uptime");

@@ -46,7 +46,10 @@ export function mntr(view: StatusView): string {
   for (const [id, ms] of view.ensemble?.lateAcks ?? []) show(`late_ack_ms_${id}`, Math.round(ms));
   const election = view.ensemble?.election;
   for (const [name, winner] of election ? makeElectionMetrics(election) : []) show(name, winner);
-  if (view.ensemble !== undefined) show("recent_elections", view.metrics.recentElections);
+  if (view.ensemble !== undefined) {
+    show("recent_elections", view.metrics.recentElections);
+    show("recent_looking_count", view.metrics.electionTime.recentCount);
+  }
   const { bytes, bytesMax, refusedWrites, largestSubtree } = view.treeSize;
   show("tree_bytes", bytes);
   show("max_tree_bytes", bytesMax);
@@ -100,10 +103,12 @@ export function formatNotServingLines(view: StatusView): string {
   if (view.ensemble === undefined) return "";
   const newest = view.lastZxid < 0 ? "" : `zk_last_zxid\t0x${zxidToHex(view.lastZxid)}\n`;
   const elections = view.metrics.recentElections;
+  const searches = view.metrics.electionTime.recentCount;
   return newest + formatWaitingLines(view) + formatMntrLines({
     ...makeVoterFields(view),
     ...(view.sickness && { sick: 1, ...makeSicknessFields(view.sickness) }),
     ...(elections > 0 && { recent_elections: elections }),
+    ...(searches > 0 && { recent_looking_count: searches }),
   });
 }
 

@@ -53,18 +53,26 @@ test("frequent elections are found by their recent number, or else by the counte
     "zk2:2181: elections are frequent: 11 since the start, the last one 2 s ago",
   ]);
   expect(found({ looking_count: 10 })).toEqual(["zk2:2181: elections are frequent: 10 since the start"]);
-  expect(found({ recent_elections: 3, looking_count: 50, uptime: 1_000 })).toEqual([]);
+  expect(found({ recent_elections: 3, recent_looking_count: 3, looking_count: 50, uptime: 1_000 })).toEqual(
+    [],
+  );
   expect(found({ looking_count: 50, uptime: week })).toEqual([]);
   expect(found({ looking_count: 4, uptime: 1_000 })).toEqual([]);
 });
 
-test.each(["looking_count", "recent_elections"])(
-  "a follower's %s is no election if its leader has stayed",
-  (name) => {
-    const leader = well(1, { figures: new Map([["leader_uptime", "400000"]]) });
-    expect(seen(leader, well(2, { figures: new Map([[name, "14"], ["uptime", "1000"]]) }))).toEqual([]);
-  },
-);
+test.each<[Record<string, string>, string[]]>([
+  [{ recent_elections: "0", recent_looking_count: "10", uptime: "9000000" }, [
+    "10 times in the last five minutes",
+  ]],
+  [{ recent_looking_count: "1", looking_count: "14", uptime: "9000000" }, []],
+  [{ looking_count: "14", uptime: "1000" }, ["14 times since its start"]],
+  [{ recent_elections: "14", looking_count: "14", uptime: "1000" }, ["14 times since its start"]],
+  [{ looking_count: "14", uptime: "390000" }, []],
+])("a follower with %j has had no election if its leader has stayed", (figures, counts) => {
+  const leader = well(1, { figures: new Map([["leader_uptime", "400000"]]) });
+  expect(seen(leader, well(2, { figures: new Map(Object.entries(figures)) })))
+    .toEqual(counts.map((count) => `zk2:2181: it often loses its leader: it has looked for one ${count}`));
+});
 
 test("clients that sit on some servers only are noted, with the command that spreads them", () => {
   const check = (...counts: number[]) =>
