@@ -7,7 +7,7 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
     ["zoon_role", "1 for the role in which the server serves clients. All are 0 during an election"],
     ["zoon_sick", "1 for the cause that makes the server [sick](failover.md#a-sick-server)"],
     ["zoon_disk_error", "1 while the disk refuses writes, as when it is full"],
-    ["digest_mismatches_count", "txns after which the tree differed from the leader's"],
+    ["digest_mismatches_count", "times that the tree's digest differed from that in a txn or snapshot"],
     ["unrecoverable_error_count", "failures that stop the server"],
     ["uptime", "uptime of the server"],
     ["zoon_build_info", "always 1"],

@@ -277,6 +277,8 @@ export interface StatusView {
   dataWatchesBySession(): Iterable<readonly [sessionId: SessionId, paths: Iterable<string>]>;
   watchesByPath(kind: "data" | "child"): Iterable<readonly [path: string, sessionIds: Iterable<SessionId>]>;
   quotas(): Iterable<QuotaStatus>;
+  /** True if the newest digest that could be compared differed from the tree's. */
+  readonly digestDiffers: boolean;
   /** Tree digests at the zxids divisible by 128, oldest first. */
   digestHistory(): Iterable<{ readonly zxid: Zxid; readonly digest: bigint }>;
   snapshotDirBytes(): number;

@@ -100,6 +100,7 @@ export function readStatus(options: StatusOptions, ensemble: EnsembleStatus | un
       for (const [path, watchers] of watches.byPath(kind)) yield [path, Array.from(watchers, sessionOf)];
     },
     quotas: () => readQuotas(hub),
+    digestDiffers: tree.digestAudit.contradiction !== null,
     digestHistory: () => tree.digestAudit.history,
     snapshotDirBytes: () => database.survey.snapshotDirBytes,
     logDirBytes: () => database.survey.logDirBytes,

@@ -100,6 +100,7 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
         ["/zz", [0x100001103dd0000n]],
       ],
     quotas: () => [],
+    digestDiffers: false,
     digestHistory: () => [{ zxid: 0x80, digest: 14239301172n }, { zxid: 0x100, digest: 0xffffffffffffffffn }],
     snapshotDirBytes: () => 457,
     logDirBytes: () => 67109337,

@@ -1,4 +1,5 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
+import { findDigestMismatches } from "../servers/digest_findings.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 import { findFollowerFaults, findNearLimits, findServerFaults } from "../servers/server_findings.ts";
@@ -89,20 +90,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
       advice: "check that each zoo.cfg has the same server lines",
     }];
   },
-  (servers) => {
-    const known = servers.filter((server) => (server.digests?.size ?? 0) > 0);
-    const zxids = [...known[0]?.digests?.keys() ?? []]
-      .filter((zxid) => known.every((server) => server.digests!.has(zxid)));
-    const zxid = zxids.findLast((each) => new Set(known.map((server) => server.digests!.get(each))).size > 1);
-    if (zxid === undefined) return [];
-    return [{
-      severity: "error",
-      where: known.map((server) => server.server).join(", "),
-      seen: `their trees differ at zxid 0x${zxid}`,
-      advice:
-        "find the one that disagrees with the others, stop it, move its version-2 directories away and start it",
-    }];
-  },
+  findDigestMismatches,
 ];
 
 /**

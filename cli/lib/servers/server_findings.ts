@@ -5,6 +5,7 @@ import { doesNotAnswer } from "../../../src/client/dial_problem.ts";
 import { describeDiskError } from "../kit/connect/diagnosis.ts";
 import { hadTooLittleTime, seemsFrozen } from "../kit/connect/four_letter_word.ts";
 import { formatBytes, formatCount } from "../kit/text/quantities.ts";
+import { findDigestMismatches } from "./digest_findings.ts";
 import type { Finding } from "./finding.ts";
 import { collectLimitFindings } from "./limit_findings.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
@@ -155,29 +156,6 @@ const table: Readonly<Record<string, Row>> = {
       };
     },
   },
-  digestMismatches: {
-    isUrgent: true,
-    find: (server) => {
-      const mismatches = readMntrNumber(server, "digest_mismatches_count");
-      // If the server is healing or has healed, the mismatches were in the data that it replaces.
-      const isOld = server.figures?.has("healing_reason") || server.figures?.has("healed_reason");
-      if (isOld || !(mismatches > 0)) return undefined;
-      if (server.figures?.get("server_state") === "standalone") {
-        return {
-          severity: "error",
-          seen: `its tree differed from the digest in its own txns ${mismatches} times`,
-          advice: "its log names the first such txn. Its next start may refuse the data, so first save the " +
-            "tree with zoon backup save -s. Then check the machine's memory and disk",
-        };
-      }
-      return {
-        severity: "error",
-        seen: `its tree differed from the leader's at ${mismatches} txns`,
-        advice:
-          "if the others agree, stop it, move its version-2 directories away and start it: it copies the tree again",
-      };
-    },
-  },
   expiringCertificate: {
     isUrgent: true,
     find: ({ figures }) => {
@@ -280,6 +258,7 @@ export function findUrgentFaults(servers: readonly ServerEvidence[]): Finding[] 
   const urgentRows = Object.values(table).filter(({ isUrgent }) => isUrgent);
   return [
     ...findServerFaults(servers, urgentRows),
+    ...findDigestMismatches(servers),
     ...findFollowerFaults(servers),
     ...findNearLimits(servers),
   ];

@@ -69,6 +69,7 @@ export function mntr(view: StatusView): string {
   }
   if (view.certificateDaysLeft !== undefined) show("tls_certificate_days_left", view.certificateDaysLeft);
   for (const [cause, count] of view.ensemble?.refusedPeers ?? []) show(`refused_peers_${cause}`, count);
+  if (view.metrics.digestMismatches.value > 0) show("digest_differs", view.digestDiffers ? 1 : 0);
   const healed = view.ensemble?.healed;
   if (healed !== undefined) {
     show("healed_at_ms", healed.atMs);

@@ -50,6 +50,21 @@ describe("mntr", () => {
     expect([full.get("zk_disk_error"), full.get("zk_disk_error_code")]).toEqual(["1", "ENOSPC"]);
   });
 
+  test.each([[true, "1"], [false, "0"]])(
+    "after a mismatch, tells if it lasts: %p",
+    (digestDiffers, value) => {
+      const view = statusOf({ digestDiffers });
+      view.metrics.digestMismatches.value = 1;
+      expect(valuesOf(mntr(view)).get("zk_digest_differs")).toBe(value);
+    },
+  );
+
+  test("tells how often a member has recently looked for its leader", () => {
+    const view = statusOf({ ensemble: { peerState: "following - broadcast", quorumSize: 3 } });
+    for (const ms of [5, 7]) view.metrics.electionTime.record(ms);
+    expect(valuesOf(mntr(view)).get("zk_recent_looking_count")).toBe("2");
+  });
+
   test("counts refused connections of other servers, as Prometheus has them, where some can be refused", () => {
     const ensemble = { peerState: "following - broadcast", quorumSize: 3 };
     expect(mntr(statusOf({ ensemble }))).not.toContain("refused_peers");

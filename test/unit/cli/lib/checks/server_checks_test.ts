@@ -169,7 +169,11 @@ describe("one server", () => {
       { figures: new Map([["sequence_path", "/l"], ["sequence_numbers_left", "7"]]) },
       "/l has 7 of 2147483647 sequence numbers left",
     ],
-    ["has another tree", figures("digest_mismatches_count", "3"), "differed from the leader's at 3 txns"],
+    [
+      "has another tree",
+      figures("digest_mismatches_count", "3"),
+      "its digest has differed from the digest in a txn",
+    ],
     ["is overloaded", figures("outstanding_requests", "900"), "900 requests are waiting"],
     ["has a greedy client", many(55), "10.0.0.9 has 55 connections; the limit per address is 60"],
     ["refused clients", figures("connection_rejected", "7"), "7 connections were refused since its start"],
@@ -213,9 +217,36 @@ describe("several servers", () => {
     );
   });
 
-  test("whose trees differ at the same zxid", () => {
-    expect(seen(well(1), well(2, { digests: new Map([["80", "7"]]) }))).toEqual([
-      "zk1:2181, zk2:2181: their trees differ at zxid 0x80",
+  const counting = (count: number, ...more: [string, string][]) => ({
+    figures: new Map([["digest_mismatches_count", `${count}`], ...more]),
+  });
+
+  test("whose digests differ get one finding, which names the sides and blames none", () => {
+    const other = { ...counting(2), digests: new Map([["80", "7"]]) };
+    expect(checkServers([well(1), well(2, other), well(3, other)])).toEqual([{
+      severity: "error",
+      where: "zk1:2181, zk2:2181, zk3:2181",
+      seen:
+        "their digests differ at zxid 0x80: zk1:2181 is alone; zk2:2181 and zk3:2181 agree with each other. " +
+        "The leader or the majority may be the wrong side",
+      advice: expect.stringMatching(/^save a backup of each side .* zoon diff/),
+    }]);
+  });
+
+  test("that only count mismatches are not said to agree", () => {
+    expect(seen(well(1, counting(1)), well(2, counting(2)), well(3, counting(0)))).toEqual([
+      "zk1:2181, zk2:2181: their digests have differed from the digest in a txn; there is no mismatch on zk3:2181. " +
+      "The leader or the majority may be the wrong side",
+    ]);
+  });
+
+  test("whose mismatch has ended get a note; one that lasts is an error, also after a healing", () => {
+    const severities = (...figures: [string, string][]) =>
+      checkServers([well(1), well(2, counting(3, ...figures))]).map(({ severity }) => severity);
+    expect(severities(["digest_differs", "0"])).toEqual(["note"]);
+    expect(severities(["digest_differs", "1"], ["healed_reason", "a gap"], ["healed_at_ms", "0"])).toEqual([
+      "warning",
+      "error",
     ]);
   });
 

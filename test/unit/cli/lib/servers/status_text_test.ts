@@ -54,11 +54,11 @@ describe("statusText()", () => {
   test("names a server with digest mismatches", () => {
     const servers = [serving("a:1", "leader"), serving("b:1", "follower", { digest_mismatches_count: 2 })];
     expect(text(servers)).toContain(
-      "\nb:1: its tree differed from the leader's at 2 txns. Next: if the others agree, stop it",
+      "\nb:1: its digest has differed from the digest in a txn. The leader or the majority may be the wrong side. Next: save a backup",
     );
-    expect(text(servers)).not.toContain("a:1: its tree");
+    expect(text(servers)).not.toContain("a:1: its digest");
     expect(text([serving("a:1", "standalone", { digest_mismatches_count: 2 })])).toContain(
-      "first save the tree",
+      "save its files",
     );
   });
 
