@@ -94,7 +94,8 @@ for (const peer of peers) {
           await writeSome(apache, 5);
           await caughtUp(servers);
           await Promise.all(servers.running.map((member) => member.kill()));
-          // Server 2 may get the stray txns, and then needs a snapshot. So the quorum must not depend on it.
+          // Apache's old log still has the stray txns. Without the guide's flag, it sends them to server 2.
+          apache.configure({ "zookeeper.snapshotSizeFactor": "-1" });
           await startLedBy(servers, 3, [1, 3]);
           await servers.start(2);
           await writeSome(apache, 5);

@@ -34,7 +34,7 @@ const notThroughApache = [
   "of TTL flags",
   "that are not TTL",
   "timeout is renegotiated",
-  // Its digest of such a txn matches no tree, not even its own. Zoon's follower then takes a snapshot.
+  // Its digest of such a txn matches no tree, not even its own. Zoon's follower then counts a mismatch.
   "comes from the opcode",
 ];
 /** Zoon's leader writes a txn for each reconnect: see docs/guide/failover.md. */

@@ -43,7 +43,7 @@ export function sampleCfg(tickMs = 2000): Cfg {
 }
 
 /** Zoon reads these keys from zoo.cfg. Apache's server needs them as system properties. */
-const systemProperty = /^(java|zookeeper|znode)\./;
+const systemProperty = /^(file|java|zookeeper|znode)\./;
 const apacheLogLevels = {
   // A leader logs how it synchronizes a learner.
   "org.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.LearnerHandler": "debug",
