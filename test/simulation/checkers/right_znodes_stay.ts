@@ -48,7 +48,7 @@ export class RightZnodesStay implements Checker {
   onTrace(server: number, event: TraceEvent): void {
     if (event.kind === "commit") this.#withData.add(server);
     // A TRUNC can fail, and a load can find damage.
-    if (event.kind === "load" || (event.kind === "receive" && event.packet === "TRUNC")) {
+    if ((event.kind === "load" && event.zxid < 0) || (event.kind === "receive" && event.packet === "TRUNC")) {
       this.#withData.delete(server);
     }
     if (event.kind === "receive" && event.packet === "SNAP" && this.#wrong.has(event.peer)) {

@@ -180,19 +180,21 @@ export class SimClient implements SessionObserver {
 }
 
 function setupRequests({ registers }: WorkloadSettings): Request[] {
-  const create = (path: string, data = ""): Request => ({
+  const create = (path: string): Request => ({
     kind: "create",
     path,
-    data,
+    data: "",
     ephemeral: false,
     sequential: false,
   });
   const paths = [...basePaths];
   for (let index = 1; index <= registers; index++) paths.push(`/r/${index}`);
+  // In one multi: as in Apache, the usage is counted right only if the limits are created first.
   const quota = "/zookeeper/quota/n";
-  return [
-    ...[...paths, quota].map((path) => create(path)),
-    create(`${quota}/zookeeper_limits`, "count=1000,bytes=-1"),
-    create(`${quota}/zookeeper_stats`, "count=0,bytes=0"),
-  ];
+  const parts = [["", ""], ["/zookeeper_limits", "count=1000,bytes=-1"], [
+    "/zookeeper_stats",
+    "count=0,bytes=0",
+  ]]
+    .map(([name, data]) => ({ kind: "create", path: quota + name, data, version: -1 } as const));
+  return [...paths.map(create), { kind: "multi", path: quota, parts }];
 }
