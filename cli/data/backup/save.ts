@@ -12,6 +12,7 @@ import { explainStorageError } from "../../lib/server_files/storage_failure.ts";
 import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
 import { type LoadedServer, loadServer } from "./load_server.ts";
 import { NewFile } from "./new_file.ts";
+import { warnOfDigestMismatch } from "../../lib/server_files/digest_mismatch.ts";
 
 export interface SaveFlags extends CredentialFlags {
   readonly server?: string;
@@ -64,6 +65,7 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
 }
 
 async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<Saved> {
+  warnOfDigestMismatch(tree);
   recordTreeDigest(tree);
   const bytes = new SnapshotBytes(
     cursor ?? new TreeSnapshotCursor(tree),

@@ -16,6 +16,7 @@ import { readDisk } from "../kit/text/reading_progress.ts";
 import { adviseOnDamage } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { collectLimitFindings } from "../servers/limit_findings.ts";
+import { describeDigestMismatch } from "../server_files/digest_mismatch.ts";
 
 /**
  * A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer.
@@ -76,6 +77,8 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
     add("error", `${seen}. ${tree.problem}`, adviseOnDamage({ config, dirs, isConfigured: true }), dataDir);
     return undefined;
   }
+  const mismatch = describeDigestMismatch(tree);
+  if (mismatch !== undefined) add("warning", mismatch.seen, mismatch.advice, dataDir);
   checkSizes(tree, config.limits.frameBytesMax, add);
   checkLimits(tree, config, add);
   return tree;

@@ -22,6 +22,7 @@ import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/
 import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
 import { checkTreeFitsLimit } from "./tree_fit.ts";
+import { warnOfDigestMismatch } from "../../lib/server_files/digest_mismatch.ts";
 
 /** Values of the flags of `zoon upgrade-check`. */
 export interface UpgradeCheckFlags {
@@ -144,6 +145,7 @@ function planForData(config: ServerConfig, changes: UpgradePlan["changes"]): Upg
       changes,
     };
   }
+  warnOfDigestMismatch(data);
   return {
     obstacles: config.tree.bytesMax === undefined
       ? checkTreeFitsLimit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax))
