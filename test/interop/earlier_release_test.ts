@@ -6,8 +6,8 @@ import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.7.0. */
-const release = "d5ad09b0";
+/** Zoon 0.7.1. */
+const release = "5e9b1979";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
