@@ -35,7 +35,10 @@ export function checkData(config: ServerConfig, add: AddFinding): DataTree | und
     return loadAndCheck(config, add);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    add("error", `the data cannot be read: ${error.reason}`, "run doctor as the server's user", error.path);
+    const advice = error.code === "EACCES" || error.code === "EPERM"
+      ? "run doctor as the server's user"
+      : "the server does not start while that lasts: check the path, its mount and the system's log (dmesg)";
+    add("error", `the data cannot be read: ${error.reason}`, advice, error.path);
     return undefined;
   }
 }
