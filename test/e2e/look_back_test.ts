@@ -29,6 +29,7 @@ test("at shows znodes as they were", () => {
   const at = (...words: string[]) => zoon("at", ...words, "--data-dir", dataDir);
   expect(at("0x4", "get", "/app").out).toBe("one\n");
   expect(at("now", "get", "/app").out).toBe("two\n");
+  expect(at("0x4", "export", "/app")).toMatchObject({ code: 0, out: expect.stringContaining('"one"') });
   expect(at("0", "ls", "/").out).toBe("[zookeeper]\n");
   expect(JSON.parse(at("5", "ls", "--json", "/app").out).children).toEqual(["config", "lock"]);
   expect(at("6", "exists", "/app/config")).toMatchObject({

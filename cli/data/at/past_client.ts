@@ -15,7 +15,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import { kindFolder } from "../../../src/protocol/create_mode.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { nodeName } from "../../../src/protocol/path.ts";
-import { decodeStat } from "../../../src/protocol/stat.ts";
+import { decodeStat, emptyStat, encodeStat } from "../../../src/protocol/stat.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import { readZnodeContent } from "../../lib/subtrees/tree_znodes.ts";
@@ -93,6 +93,7 @@ class PastClient implements Reads {
     const kind = readZnodeContent(this.#tree, ref, "")?.kind ?? "ephemeral";
     this.#writer.reset(4096);
     this.#writer.string(typeof kind === "string" ? kind : `ttl ${kind.ttlMs}`);
+    encodeStat(this.#writer, emptyStat);
     return { zxid: this.#tree.lastProcessedZxid, body: this.#writer.copy() };
   }
 
