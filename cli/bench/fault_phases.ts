@@ -34,7 +34,8 @@ export class FaultPhases {
       this.#phases.push(phase = { isAffected, fromMs, toMs: fromMs, tally: new Tally() });
     }
     phase.toMs = Math.min(atMs, this.#durationMs);
-    phase.tally.add(tally.serialize());
+    // A request that still waits belongs to the phase of its reply.
+    phase.tally.add({ ...tally.serialize(), waitingMs: 0 });
   }
 
   summarize() {

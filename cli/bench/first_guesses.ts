@@ -1,10 +1,13 @@
 /** Recognizes common mistakes in the arguments of `zoon bench`, and suggests the correct command line. */
-import { Command } from "@commander-js/extra-typings";
+import { Command, type ErrorOptions } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
+import { listFlags } from "./flags.ts";
+import { joinWords } from "./report/names.ts";
 
 const printers = ["--json", "--csv", "--markdown"];
+const flagsWithCommas = [...listFlags, "--mix", "--goal", "--fault"];
 
 const isReport = (word = "") => /^[^:]*\.json$/i.test(word);
 
@@ -24,6 +27,18 @@ export class CommandWithHints extends Command {
       if (hint !== undefined) this.error(`error: ${hint}`);
     }
     return parsed;
+  }
+
+  /** If a flag that takes one value was given a list, names the flags that take lists. */
+  override error(message: string, options?: ErrorOptions): never {
+    const [, flag] = /^error: option '(--[\w-]+) <\w+>' argument '[^']*,/.exec(message) ?? [];
+    if (this.name() !== "bench" || flag === undefined || flagsWithCommas.includes(flag)) {
+      return super.error(message, options);
+    }
+    return super.error(
+      `${message} ${flag} takes one value. Only ${joinWords(listFlags)} take a list.`,
+      options,
+    );
   }
 
   #suggestCorrection(

@@ -41,10 +41,23 @@ export function createCountParser(max: number): (text: string) => number {
     const value = Number(`${digits}e${{ k: 3, m: 6 }[unit?.toLowerCase()] ?? 0}`);
     if (Number.isInteger(value) && value >= 1 && value <= max) return value;
     throw new InvalidArgumentError(
-      `Expected a whole number from 1 to ${max}, such as 100 or 1k. Commas separate a list.`,
+      `Expected a whole number from 1 to ${max}, such as 100 or 1k.`,
     );
   };
 }
+
+/** The flags that take a list of values to compare. */
+export const listFlags = [
+  "--servers",
+  "--observers",
+  "--fsync-delay",
+  "--vary",
+  "--value-size",
+  "--keys",
+  "--connections",
+  "--in-flight",
+  "--rate",
+];
 
 /** The parsed values of a list flag. `typed` holds their original text. */
 export type List<T> = readonly T[] & { readonly typed?: readonly string[] };

@@ -69,7 +69,9 @@ export function defineFlags() {
       parseFaultFlag,
     )
     .option("--kill-leader", "kill the leader halfway through the run")
-    .optionsGroup("Local servers (to compare values, give a list such as 3,5):")
+    .optionsGroup(
+      "Local servers (to compare values, give a list such as 3,5 to --servers,\n--observers or --fsync-delay):",
+    )
     .addOption(serversOption())
     .option(
       "--observers <n>",
@@ -92,7 +94,9 @@ export function defineFlags() {
       "--data-dir <dir>",
       `directory for the servers' files or, without --servers, of a running ensemble (default: ${ensembleDirWithoutFlag})`,
     )
-    .optionsGroup("Load (to compare values, give a list such as 1,10,1k):")
+    .optionsGroup(
+      "Load (to compare values, give a list such as 1,10,1k to --value-size, --keys,\n--connections, --in-flight or --rate):",
+    )
     .addOption(
       new Option(
         "--mix <parts>",

@@ -1,6 +1,7 @@
-import { type OperationName, operationNames } from "./load/operations.ts";
+import { type OperationName, operationNames, tagOf } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { findLongestSilence, type Silence } from "./load/silences.ts";
+import { joinSpans } from "./load/span.ts";
 import { Tally } from "./load/tally.ts";
 import { type Tick, tickMs, type WorkerEnd } from "./load/tick.ts";
 import type { CpuUse } from "./machine.ts";
@@ -77,6 +78,9 @@ export class Outcome {
       }
       mediansMs.set(operation, own.quantileMs(0.5));
     }
+    for (const [operation, total] of this.#operations) {
+      total.done += sumOf(ticks.map(({ corrections }) => corrections?.[tagOf[operation]] ?? 0));
+    }
     const atMs = maxOf(ticks.map((tick) => tick.atMs));
     if (isMeasuring) {
       this.rates.push(Math.round(tally.done * 1000 / Math.max(atMs - this.#atMs, tickMs / 4)));
@@ -104,9 +108,12 @@ export class Outcome {
     return Tally.of(this.operations.filter(of).map((name) => this.#operations.get(name)!));
   }
 
-  /** Length of the measurement. */
+  /** Length of the measurement. With `--ops` it ends with the last worker. */
   get measuredMs(): number {
-    return this.findMax((end) => end.measuredMs);
+    const longestMs = this.findMax((end) => end.measuredMs);
+    if (this.load.ops !== null) return longestMs;
+    return joinSpans(this.ends.map(({ served, measuredMs: ms }) => ({ count: sumOf(served), ms }))) ||
+      longestMs;
   }
 
   /** Successes per second. */
@@ -158,7 +165,9 @@ export class Outcome {
 
 /** Merges a worker's final reports of two rounds, omitting the time between the rounds. */
 function mergeWorkerReports(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
-  const shift = (ms: number) => ms - next.beganMs + one.beganMs + one.measuredMs;
+  // The wait for the last replies must not overlap the next round.
+  const endMs = Math.max(one.beganMs + one.measuredMs, one.silences.at(-1) ?? 0);
+  const shift = (ms: number) => ms - next.beganMs + endMs;
   const measuredMs = one.measuredMs + next.measuredMs;
   return {
     ...one,

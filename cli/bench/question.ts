@@ -3,12 +3,12 @@ import { systemRandom } from "../../src/io/system_random.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import type { BenchFlags } from "./options.ts";
 import type { Method, Rounds } from "./comparison.ts";
+import { warnAboutUnusedFlags, warnIfThousandsSeparator } from "./flag_warnings.ts";
 import { type Fault, type List, parseFaultFlag } from "./flags.ts";
 import { appliesToOperation, chooseInFlight, type Goal } from "./goal.ts";
 import { buildReadWriteMix, defaultMix, isLock, mustRunAlone } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { tickMs } from "./load/tick.ts";
-import { joinWords } from "./report/names.ts";
 import { maxOf } from "./statistics.ts";
 
 /** One configuration to measure: a set of servers and a load. */
@@ -27,14 +27,16 @@ export interface Question extends Method {
   readonly goal: Goal | undefined;
   readonly faults: readonly Fault[];
   readonly rounds: Rounds;
-  /** Holds a warning if the list looks like a single number with thousands separators. */
+  /** Warnings about the flags. */
   readonly remarks: readonly string[];
 }
 
 /** @throws {CliError} If the flags contradict each other. */
 export function readQuestion(flags: BenchFlags): Question {
-  const { connections = [50], inFlight, valueSize = [{ min: 100, max: 100 }], keys = [1000], rate } = flags;
+  const { connections = [50], valueSize = [{ min: 100, max: 100 }], keys = [1000], rate } = flags;
   const { servers, observers, fsyncDelay = [0], set = [], vary, against } = flags;
+  const mix = flags.mix ?? (flags.readRatio === undefined ? defaultMix : buildReadWriteMix(flags.readRatio));
+  const inFlight = mustRunAlone(mix[0].operation) ? flags.inFlight?.map(() => 1) : flags.inFlight;
   const lists = Object.entries<List<unknown> | undefined>({
     servers,
     observers,
@@ -69,7 +71,7 @@ export function readQuestion(flags: BenchFlags): Question {
       set: settings,
     };
     return {
-      mix: flags.mix ?? (flags.readRatio === undefined ? defaultMix : buildReadWriteMix(flags.readRatio)),
+      mix,
       valueBytesMin: of(valueSize).min,
       valueBytesMax: of(valueSize).max,
       keyCount: of(keys),
@@ -107,17 +109,11 @@ export function readQuestion(flags: BenchFlags): Question {
     source: against === undefined ? "list" : "against",
     slowerMax: flags.failIfSlower,
     rounds: chooseRounds(flags, variants, figure),
-    remarks: lists.flatMap(({ flag, labels }) =>
-      warnIfThousandsSeparator(vary ? `${vary.key}=` : `--${flag} `, labels)
-    ),
+    remarks: [
+      ...lists.flatMap(({ flag, labels }) => warnIfThousandsSeparator(flag, labels, vary?.key)),
+      ...warnAboutUnusedFlags(flags, mix),
+    ],
   };
-}
-
-/** Warns if a list looks like one number, such as 4,500. @param prefix The text before the values. */
-function warnIfThousandsSeparator(prefix: string, labels: readonly string[]): string[] {
-  if (!/^[1-9]\d{0,2}(,\d{3})+(ms)?$/.test(labels.join())) return [];
-  const list = `${prefix}${labels.join()} is a list of ${joinWords(labels)}`;
-  return [`${list}. For one value, write ${labels.join("")}.`];
 }
 
 function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: Method["figure"]): Rounds {
@@ -141,17 +137,27 @@ function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: M
   return { count: Math.max(1, Math.floor(Math.min(10, ...counts))), isDivided: true, mayGrow };
 }
 
-/** @returns The load of one round. Rounds are numbered from 1. */
-export function planRound(load: LoadPlan, { count, isDivided }: Rounds, round: number): LoadPlan {
-  if (!isDivided) return load;
+/**
+ * @param latencyMs The 99th percentile of the variant's previous round.
+ * @returns The load of one round. Rounds are numbered from 1.
+ */
+export function planRound(
+  load: LoadPlan,
+  { count, isDivided }: Rounds,
+  round: number,
+  latencyMs = 0,
+): LoadPlan {
+  if (!isDivided) return { ...load, round };
   // Divide so that the `count` shares add up to exactly `whole`.
   const share = (whole: number) => Math.floor((whole + (round - 1) % count) / count);
   // Rounding to whole ticks keeps the charts' time axis accurate.
   const unitMs = load.durationMs % tickMs === 0 && load.durationMs >= 2 * tickMs * count ? tickMs : 1;
   const durationMs = unitMs * share(load.durationMs / unitMs);
-  // In later rounds the servers are already warm, so the warm-up only lets new sessions settle.
-  const warmUpMs = round === 1 ? load.warmUpMs : Math.round(load.warmUpMs / count);
-  return { ...load, warmUpMs, durationMs, ops: load.ops && share(load.ops) };
+  // In later rounds the servers are already warm, so the warm-up only lets new sessions settle. That
+  // takes a few latencies, since they all begin at once.
+  const settleMs = Math.round(Math.max(load.warmUpMs / count, 2 * latencyMs));
+  const warmUpMs = round === 1 ? load.warmUpMs : Math.min(load.warmUpMs, settleMs);
+  return { ...load, round, warmUpMs, durationMs, ops: load.ops && share(load.ops) };
 }
 
 /** Rejects conflicting flags: only one flag may define variants, and rounds can measure only one thing. */
@@ -202,14 +208,14 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   }
 }
 
-function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags): void {
+function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader, inFlight = [] }: BenchFlags): void {
   const { mix, workers, connections, durationMs } = load;
   const [{ operation }] = mix;
   const other = rate ? "rate" : goal ? "goal" : fault ? "fault" : killLeader && "kill-leader";
   if (mustRunAlone(operation) && other !== undefined) {
     throw wrongUsage(`--mix ${operation} cannot be combined with --${other}`);
   }
-  if (isLock(operation) && (workers > 1 || load.inFlight > 1)) {
+  if (isLock(operation) && (workers > 1 || maxOf(inFlight) > 1)) {
     throw wrongUsage(
       `--mix ${operation} does not support --workers or --in-flight: vary --connections instead`,
     );

@@ -6,9 +6,11 @@
  * so that other work on the machine hits all alike. `comparison.ts` then compares each with the first.
  */
 import { dirname } from "node:path";
+import { getClientTls } from "../lib/kit/connect/client_tls.ts";
 import { chooseTarget, printEnsembleNotice } from "../lib/kit/connect/target.ts";
-import { CliError } from "../lib/kit/errors.ts";
+import { CliError, wrongUsage } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
+import { getProgramName } from "../lib/kit/self.ts";
 import { isInMemory } from "../lib/server_files/emptied_directory.ts";
 import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
 import { makeDirectory } from "../lib/servers/ensemble_directory.ts";
@@ -47,6 +49,7 @@ export interface Preset {
 export async function runBench(flags: BenchFlags, preset?: Preset): Promise<number> {
   const question = preset?.question ?? readQuestion(flags);
   checkHtmlFileWritable(flags);
+  for (const { load } of question.variants) if (load.ensemble) checkTls(load.ensemble);
   // With CSV output, remarks go to standard error anyway.
   if (!flags.csv) { for (const remark of question.remarks) writeErr(`zoon: ${remark}\n`); }
   using interruption = new Interruption();
@@ -75,6 +78,19 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
     throw bug ?? new CliError(known[0].exitCode, known.map(({ message }) => message).join("\n"));
   }
   return exitCodes[interruption.signal.aborted ? "stopped" : decision ?? "pass"];
+}
+
+/** @throws {CliError} If the bench would speak TLS to its own servers, and `--set` gives them no TLS. */
+function checkTls({ servers, set }: EnsemblePlan): void {
+  const acceptsTls = set.some((setting) => /client\.portUnification *=(?! *false)/i.test(setting));
+  if (acceptsTls || getClientTls() === undefined) return;
+  const zoon = getProgramName();
+  throw wrongUsage(
+    "--servers starts servers without TLS, but a flag or a variable such as ZOON_CA asks for TLS.\n" +
+      "To measure TLS, unset such variables and run:\n" +
+      `  ${zoon} ensemble ${servers} --tls --data-dir tls-ensemble -- ${zoon} bench ` +
+      "--ca tls-ensemble/certificates/ca.pem --cert tls-ensemble/certificates/client.pem",
+  );
 }
 
 /** A variant, its servers, and its rounds so far. */
@@ -213,7 +229,7 @@ class Run {
 
   async #measureRound({ name, bench, local, load: whole, rounds }: Entry, round: number): Promise<void> {
     const question = this.#question;
-    const load = planRound(whole, question.rounds, round);
+    const load = planRound(whole, question.rounds, round, rounds.at(-1)?.result.all.p99Ms ?? 0);
     const hasOthers = question.variants.length > 1;
     const label = [
       ...hasOthers ? [name] : [],

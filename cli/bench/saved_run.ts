@@ -5,6 +5,7 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { showText } from "../lib/kit/text/show.ts";
 import { computeMedians, latencyFigures, mapFigures, roundFigures } from "./figures.ts";
+import { mustRunAlone } from "./load/operations.ts";
 import { countErrors } from "./report/numbers.ts";
 import { geometricMeanOf, maxOf, sumOf } from "./statistics.ts";
 
@@ -219,7 +220,8 @@ function listLoadFlags({ parameters, faults, failover }: SavedRun): Record<strin
     distribution,
     depth,
     connections,
-    "in-flight": inFlight,
+    // Earlier releases saved the flag also where it had no effect.
+    "in-flight": Object.keys(mix).some(mustRunAlone) ? 1 : inFlight,
     workers,
     rate: rate ?? "none",
     fault: failover !== undefined

@@ -1,6 +1,7 @@
 import { BenchConnection } from "./bench_connection.ts";
 import { Load, overdueMs } from "./load.ts";
 import { tagOf } from "./operations.ts";
+import { ClosedLoopSpan } from "./span.ts";
 import type { WorkerEnd } from "./tick.ts";
 
 /** Time limit to open and close a session. */
@@ -16,9 +17,15 @@ export class ConnectLoad extends Load {
   /** Start times of the connections that are opening or closing a session. */
   readonly #busy = new Map<BenchConnection, number>();
   readonly #options = this.buildConnectionOptions(1);
+  /** Each client visits all servers in turn, so they count as one. */
+  readonly #span = new ClosedLoopSpan(1);
 
   protected begin(): void {
     for (const number of this.share.connections) void this.#runClient(number);
+  }
+
+  protected override measureSpanMs(): number | undefined {
+    return this.#span.measureMs();
   }
 
   protected oldestPendingMs(): number {
@@ -41,6 +48,9 @@ export class ConnectLoad extends Load {
       this.left--;
       this.inFlight++;
       const isDone = await this.#openAndCloseSession(turn, nowMs);
+      const endMs = performance.now();
+      this.advance(endMs);
+      this.#span.add(number, nowMs - this.beganMs, endMs - this.beganMs, !this.maySend);
       this.inFlight--;
       this.stopIfFinished();
       if (!isDone) await Bun.sleep(pauseMs);

@@ -5,9 +5,7 @@ import type { Distribution } from "./plan.ts";
 const zipfExponent = 0.99;
 
 export function createKeyPicker(distribution: Distribution, count: number, random: Random): () => number {
-  return distribution === "zipf" && count > 2
-    ? createZipfPicker(count, random)
-    : () => randomBelow(random, count);
+  return distribution === "zipf" ? createZipfPicker(count, random) : () => randomBelow(random, count);
 }
 
 /**

@@ -72,8 +72,8 @@ export function listDirectories(
 }
 
 /** @returns True if a load with these operations reads or writes keys. */
-export function needsKeys(operations: ReadonlySet<OperationName>): boolean {
-  return (["get", "exists", "children", "set", "multi"] as const).some((each) => operations.has(each));
+export function needsKeys(operations: ReadonlySet<string>): boolean {
+  return ["get", "exists", "children", "set", "multi"].some((each) => operations.has(each));
 }
 
 function padDigits(value: number, width: number): string {

@@ -5,14 +5,14 @@
  *
  * A load that counted only replies would look best when its servers hang. So it waits for its last replies
  * after the measurement (draining), and a request that gets none counts as an error with the time that it has
- * waited.
+ * waited. `span.ts` explains which requests and which time make the rate.
  */
 import { type Random, seededRandom } from "../../../src/base/random.ts";
 import { BenchConnection, type ConnectionHost, type ConnectionOptions } from "./bench_connection.ts";
 import { Connections } from "./connections.ts";
 import { type Cue, machineClockMs } from "./cue.ts";
-import { isWrite, isWriteTag } from "./operations.ts";
-import { type BenchPlan, findDiskWaitMs, type Share } from "./plan.ts";
+import { isWrite, isWriteTag, operationNames } from "./operations.ts";
+import { type BenchPlan, chooseSeed, findDiskWaitMs, type Share } from "./plan.ts";
 import { Silences } from "./silences.ts";
 import { Counters, type Tick, tickMs, type WorkerEnd } from "./tick.ts";
 import { Written } from "./written.ts";
@@ -55,6 +55,8 @@ export abstract class Load implements Worker {
   /** Requests left to send. */
   protected left = Infinity;
   protected inFlight = 0;
+  /** False if the load ends without its last replies. Those of the warm-up then stand in for them. */
+  protected readonly awaitsLastReplies: boolean = true;
   /** Start of the measurement. */
   protected beganMs = Infinity;
   /** Time since the end of the measurement. Like `#quietMs`, it is counted in timer ticks. */
@@ -63,6 +65,8 @@ export abstract class Load implements Worker {
   readonly #lost = { connections: 0, sessions: 0 };
   readonly #written = new Written();
   readonly #writeSilences = new Silences();
+  /** See {@link Tick.corrections}. */
+  readonly #corrections = operationNames.map(() => 0);
   /** End of the current phase or interval. `#nextAtMs` is the same, relative to the measurement's start. */
   #nextMs = Infinity;
   #nextAtMs = 0;
@@ -79,7 +83,7 @@ export abstract class Load implements Worker {
     this.plan = plan;
     this.share = share;
     this.diskWaitMs = findDiskWaitMs(plan);
-    this.random = seededRandom(plan.seed + Math.imul(share.index, 0x9e3779b9));
+    this.random = seededRandom(chooseSeed(plan, share));
     this.served = new Float64Array(plan.servers.length);
   }
 
@@ -94,6 +98,10 @@ export abstract class Load implements Worker {
    * @returns What the load adds to its final report.
    */
   protected abstract buildFinalReport(nowMs: number, endMs: number): Partial<WorkerEnd>;
+  /** @returns The time that belongs to the requests of the measurement, once all of them have a reply. */
+  protected measureSpanMs(): number | undefined {
+    return undefined;
+  }
   /** Called when the phase changes to "measuring" or "draining". */
   protected onPhase(_atMs: number): void {}
   /** Called every 100 ms. */
@@ -131,14 +139,14 @@ export abstract class Load implements Worker {
     }
     this.#connections.stop();
     const own = this.buildFinalReport(nowMs, this.beganMs + timedMs);
-    if (this.isCounting) this.#onTick(this.counters.drainTick(elapsedMs));
+    const spanMs = this.#isFinished ? this.measureSpanMs() : undefined;
+    const corrections = spanMs === undefined ? undefined : this.#corrections;
+    if (this.isCounting) this.#onTick({ ...this.counters.drainTick(elapsedMs), corrections });
     this.phase = "ended";
     const { user, system } = process.cpuUsage(this.#cpuAtBegin);
     this.#ended.resolve({
       beganMs: machineClockMs(nowMs - elapsedMs),
-      // An open loop counts its last replies, so it includes the wait for them. Else the rate would be too
-      // high.
-      measuredMs: this.share.rate === null ? timedMs : Math.max(timedMs, doneMs),
+      measuredMs: spanMs ?? timedMs,
       cpuShare: elapsedMs > 0 ? (user + system) / 1000 / elapsedMs : 0,
       stallMs: this.#stallMs,
       silences: this.silences.times,
@@ -198,9 +206,13 @@ export abstract class Load implements Worker {
   /** Counts a success. @returns False if the request is outside the measurement. */
   protected recordSuccess(tag: number, sentMs: number, nowMs: number): boolean {
     if (!this.#shouldCount(sentMs)) return false;
-    // In a closed loop, replies that arrive while draining do not count toward the rate.
-    if (this.phase === "draining" && this.share.rate === null) this.counters.recordWait(tag, nowMs - sentMs);
-    else this.counters.recordSuccess(tag, nowMs - sentMs);
+    if (this.phase === "draining") {
+      this.counters.recordWait(tag, nowMs - sentMs);
+      if (sentMs >= this.beganMs) this.#corrections[tag]++;
+    } else if (this.phase === "measuring" && sentMs < this.beganMs && this.awaitsLastReplies) {
+      this.counters.recordWarmUpSuccess(tag, nowMs - sentMs);
+      this.#corrections[tag]--;
+    } else this.counters.recordSuccess(tag, nowMs - sentMs);
     this.silences.addSuccess(sentMs, nowMs);
     if (isWriteTag(tag)) this.#writeSilences.addSuccess(sentMs, nowMs);
     return true;
@@ -237,7 +249,11 @@ export abstract class Load implements Worker {
 
   /** Ends the run if it has nothing more to send and nothing in flight. */
   protected stopIfFinished(): void {
-    if (this.inFlight === 0 && this.isCounting && !this.maySend) this.stop();
+    if (this.#isFinished) this.stop();
+  }
+
+  get #isFinished(): boolean {
+    return this.inFlight === 0 && this.isCounting && !this.maySend;
   }
 
   /** Finishes all intervals and phases that end by this time. */

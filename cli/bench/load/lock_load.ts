@@ -38,6 +38,7 @@ interface Contender {
 const sequenceDigits = 10;
 
 export class LockLoad extends Load implements ConnectionHost {
+  protected override readonly awaitsLastReplies = false;
   readonly #tag = tagOf[this.plan.mix[0].operation];
   readonly #isFair = this.#tag === tagOf.lock;
   readonly #directory = lockPath(this.plan.root);

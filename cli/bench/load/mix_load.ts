@@ -8,19 +8,21 @@ import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
 import { Ledger } from "./ledger.ts";
 import { Load, overdueMs } from "./load.ts";
-import { isWrite, isWriteTag, tagOf } from "./operations.ts";
+import { isWrite, isWriteTag, operationNames, tagOf } from "./operations.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import { auxiliary, RequestMix } from "./request_mix.ts";
 import { Schedule } from "./schedule.ts";
 import { Silences } from "./silences.ts";
+import { ClosedLoopSpan, OpenLoopSpan } from "./span.ts";
 import type { WorkerEnd } from "./tick.ts";
 
 /** Unsent requests are counted in about this many batches, as there may be billions. */
 const unsentGroups = 10_000;
 /**
  * Grace period after the measurement, in which an open loop may still send requests that were already due.
+ * They may wait behind slow requests, so the period grows by a few of the servers' latencies.
  */
-const lastCallMs = 250;
+const lastCall = { minMs: 250, latencies: 3, maxMs: 2_000 };
 
 /**
  * An open loop writes to this many connections in an event-loop turn, because unread replies would add to the
@@ -48,6 +50,9 @@ export class MixLoad extends Load implements ConnectionHost {
   readonly #clients: readonly Client[];
   /** Null in a closed loop. */
   readonly #schedule: Schedule | null;
+  readonly #span: OpenLoopSpan | ClosedLoopSpan;
+  /** The latency of each operation's first request, which met no backlog yet; by tag. */
+  readonly #firstLatenciesMs = operationNames.map(() => 0);
   /** See {@link WorkerEnd.waitsByServer}. */
   readonly #waitsByServer: readonly Silences[] | undefined;
   readonly #hasWrites = this.plan.mix.some(({ operation }) => isWrite(operation));
@@ -64,6 +69,9 @@ export class MixLoad extends Load implements ConnectionHost {
     const fresh = { inFlight: 0, waitsSinceMs: Infinity, doneMs: 0, silenceMs: 0 };
     this.#clients = connections.map((connection, index) => ({ connection, index, ...fresh }));
     this.#schedule = share.rate === null ? null : new Schedule(share.rate, this.#clients.length);
+    this.#span = share.rate === null
+      ? new ClosedLoopSpan(plan.servers.length)
+      : new OpenLoopSpan(this.#scheduleLength, share.rate);
     if (plan.keepsLedger && share.rate !== null) {
       this.#waitsByServer = plan.servers.slice(0, plan.connections).map(() => new Silences());
     }
@@ -80,7 +88,10 @@ export class MixLoad extends Load implements ConnectionHost {
     this.#ledger?.onReply(connection, code === ErrorCode.ok);
     if (tag === auxiliary) return;
     this.inFlight--;
-    this.#getClient(connection).inFlight--;
+    const client = this.#getClient(connection);
+    client.inFlight--;
+    this.#firstLatenciesMs[tag] ||= nowMs - sentMs;
+    this.#addToSpan(client, tag, sentMs - this.beganMs, nowMs - this.beganMs);
     this.#findWaits(connection, tag)?.[code === ErrorCode.ok ? "addSuccess" : "addFailure"](sentMs, nowMs);
     if (code !== ErrorCode.ok) this.recordFailure(tag, errorName(code), sentMs);
     else if (this.recordSuccess(tag, sentMs, nowMs)) this.served[connection.serverIndex]++;
@@ -121,7 +132,9 @@ export class MixLoad extends Load implements ConnectionHost {
   protected begin(nowMs: number): void {
     const schedule = this.#schedule;
     if (schedule === null) return this.#clients.forEach((client) => this.#send(client, nowMs));
-    if (this.phase === "warming") schedule.restart(nowMs, Infinity);
+    // The last request of the warm-up is due one whole step before the first one of the measurement.
+    const delayMs = this.plan.warmUpMs % schedule.stepMs;
+    if (this.phase === "warming") schedule.restart(nowMs + delayMs, Infinity);
     this.#timer = setInterval(() => this.#goesOn || this.#followSchedule(), 1);
   }
 
@@ -135,14 +148,19 @@ export class MixLoad extends Load implements ConnectionHost {
       });
     }
     if (this.#schedule === null) return;
-    this.left = this.share.ops ?? Math.ceil(this.plan.durationMs * this.share.rate! / 1000);
+    this.left = this.#scheduleLength;
     // Drop what the warm-up could not send. Otherwise the measurement would start with a backlog.
     this.#schedule.restart(atMs, this.left);
   }
 
   protected override get maySend(): boolean {
     if (this.#schedule === null || this.phase !== "draining") return super.maySend;
-    return this.left > 0 && this.drainedMs < lastCallMs;
+    const lastCallMs = lastCall.minMs + lastCall.latencies * Math.max(...this.#firstLatenciesMs);
+    return this.left > 0 && this.drainedMs < Math.min(lastCallMs, lastCall.maxMs + this.diskWaitMs);
+  }
+
+  protected override measureSpanMs(): number | undefined {
+    return this.#span.measureMs();
   }
 
   protected oldestPendingMs(): number {
@@ -175,9 +193,20 @@ export class MixLoad extends Load implements ConnectionHost {
     };
   }
 
+  /** Open loop: the number of requests in the measurement. */
+  get #scheduleLength(): number {
+    return this.share.ops ?? Math.ceil(this.plan.durationMs * this.share.rate! / 1000);
+  }
+
   /** Connections are assigned to workers round-robin. */
   #getClient({ number }: BenchConnection): Client {
     return this.#clients[Math.floor(number / this.plan.workers)];
+  }
+
+  #addToSpan({ connection, index }: Client, tag: number, sentMs: number, replyMs: number): void {
+    const span = this.#span;
+    if (span instanceof ClosedLoopSpan) span.add(connection.number, sentMs, replyMs, !this.maySend);
+    else span.add(tag, sentMs, replyMs, !this.maySend || this.#schedule!.hasEnded(index));
   }
 
   #findWaits({ number }: BenchConnection, tag: number): Silences | undefined {

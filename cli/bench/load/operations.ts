@@ -84,9 +84,14 @@ export function parseMix(text: string): readonly MixPart[] | string {
   return mix;
 }
 
-/** @returns True if the operation cannot be mixed with other operations. */
-export function mustRunAlone(operation: OperationName): boolean {
+/** @returns True if the operation cannot be mixed with others. It then has one request in flight. */
+export function mustRunAlone(operation: string): boolean {
   return loneOperations.some((lone) => lone === operation);
+}
+
+/** @returns True if the znodes of the operation have values of `--value-size`. */
+export function hasValues(operation: string): boolean {
+  return operation !== "sync" && operation !== "connect" && !isLock(operation);
 }
 
 export function isLock(operation: string): boolean {

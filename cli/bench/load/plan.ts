@@ -1,4 +1,5 @@
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
+import { sumOf } from "../statistics.ts";
 import type { MixPart } from "./operations.ts";
 
 /** How keys are chosen. */
@@ -37,6 +38,8 @@ export interface LoadPlan {
   readonly rate: number | null;
   readonly sessionTimeoutMs: number;
   readonly seed: number;
+  /** Number of the round, from 1 (default: 1). */
+  readonly round?: number;
   readonly workers: number;
   /** The servers to start. Set only with `--servers`. */
   readonly ensemble?: EnsemblePlan;
@@ -71,7 +74,12 @@ export interface Share {
   readonly rate: number | null;
 }
 
-/** Divides a plan evenly among its workers. */
+/** Each round and each worker has a seed of its own. Else they would repeat the same operations and keys. */
+export function chooseSeed({ seed, round = 1, workers }: LoadPlan, { index }: Share): number {
+  return seed + 1_000_003 * ((round - 1) * workers + index);
+}
+
+/** Divides a plan among its workers, by their numbers of connections. */
 export function dividePlan({ workers, connections, ops, rate }: BenchPlan): Share[] {
   return Array.from({ length: workers }, (_, index) => {
     const own: number[] = [];
@@ -79,7 +87,9 @@ export function dividePlan({ workers, connections, ops, rate }: BenchPlan): Shar
     return {
       index,
       connections: own,
-      ops: ops === null ? null : Math.floor((ops + workers - 1 - index) / workers),
+      ops: ops === null
+        ? null
+        : sumOf(own.map((number) => Math.floor((ops + connections - 1 - number) / connections))),
       rate: rate === null ? null : rate * own.length / connections,
     };
   });

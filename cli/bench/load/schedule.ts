@@ -1,7 +1,7 @@
 /**
  * The schedule of an open loop.
  *
- * Request i is due i / rate after the start, and belongs to connection i mod n. If that connection is down,
+ * Request i is due i / rate after the start, and the connections take turns. If its connection is down,
  * or has no room for another request in flight, the request waits for it. No other connection takes it over,
  * so the figures show how long the clients of a hanging server wait.
  *
@@ -27,25 +27,32 @@ export class Lane {
 
 export class Schedule {
   readonly lanes: readonly Lane[];
-  readonly #stepMs: number;
+  readonly stepMs: number;
   #startMs = 0;
   /** Total number of requests; may be Infinity. */
   #length = 0;
   /** {@link takeNextDueLane} has already handled the requests below this number. */
   #offered = 0;
+  /** The lane of request 0. */
+  #firstLane = 0;
 
   /** @param rate Requests per second over all lanes. */
   constructor(rate: number, lanes: number) {
-    this.#stepMs = 1000 / rate;
+    this.stepMs = 1000 / rate;
     this.lanes = Array.from({ length: lanes }, () => new Lane());
   }
 
-  /** Starts again with request 0. Requests that were not sent are dropped. */
+  /**
+   * Starts again with request 0. Requests that were not sent are dropped. The lanes keep their turns: a lane
+   * that came too early would wait for its previous request.
+   */
   restart(startMs: number, length: number): void {
+    const lanes = this.lanes.length;
+    this.#firstLane = (this.#firstLane + this.#offered) % lanes;
     this.#startMs = startMs;
     this.#length = length;
     this.#offered = 0;
-    for (const [index, lane] of this.lanes.entries()) lane.next = index;
+    for (const [index, lane] of this.lanes.entries()) lane.next = (index + lanes - this.#firstLane) % lanes;
   }
 
   /** True if the generator is further behind schedule than timer jitter can explain. */
@@ -59,7 +66,7 @@ export class Schedule {
     const lanes = this.lanes.length;
     // A connection sends all its due requests at once, so visit each connection only about once.
     this.#offered += lanes * Math.max(0, Math.floor((due - this.#offered) / lanes) - 1);
-    return this.#offered < due ? this.#offered++ % lanes : -1;
+    return this.#offered < due ? (this.#firstLane + this.#offered++) % lanes : -1;
   }
 
   /**
@@ -78,8 +85,13 @@ export class Schedule {
     return Math.min(nowMs, dueMs + lane.lagMs);
   }
 
+  /** True if the lane with this index has no further request. */
+  hasEnded(index: number): boolean {
+    return this.lanes[index].next >= this.#length;
+  }
+
   dueMs(request: number): number {
-    return request < this.#length ? this.#startMs + request * this.#stepMs : Infinity;
+    return request < this.#length ? this.#startMs + request * this.stepMs : Infinity;
   }
 
   /** @returns The number of a lane's requests that are due and not sent. */
@@ -88,6 +100,6 @@ export class Schedule {
   }
 
   #countDueRequests(nowMs: number): number {
-    return Math.min(this.#length, Math.floor((nowMs - this.#startMs) / this.#stepMs) + 1);
+    return Math.min(this.#length, Math.floor((nowMs - this.#startMs) / this.stepMs) + 1);
   }
 }

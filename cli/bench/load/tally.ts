@@ -1,8 +1,10 @@
 import { Histogram, type SummaryShare } from "../../../src/metrics/histogram.ts";
-import { maxOf, roundToThousandths, sumOf } from "../statistics.ts";
+import { roundToThousandths, sumOf } from "../statistics.ts";
 
 /** The content of a {@link Tally}, which processes send each other as JSON. */
-export type TallyShare = Pick<Tally, "done" | "errors"> & { readonly latenciesUs: SummaryShare };
+export type TallyShare = Pick<Tally, "done" | "errors" | "waitingMs"> & {
+  readonly latenciesUs: SummaryShare;
+};
 
 /** Counts and latencies of a group of requests. Latency statistics are null if there are no samples. */
 export class Tally {
@@ -12,13 +14,12 @@ export class Tally {
   readonly latenciesUs = new Histogram();
   /** Number of errors, by error name. */
   readonly errors: Record<string, number> = {};
-  /** The longest wait of a request that had no reply yet at the end of an interval. */
+  /** The longest wait that is not among the latencies, such as that of a request without a reply yet. */
   waitingMs = 0;
 
   static of(parts: readonly Tally[]): Tally {
     const sum = new Tally();
     for (const part of parts) sum.add(part.serialize());
-    sum.waitingMs = maxOf(parts.map(({ waitingMs }) => waitingMs));
     return sum;
   }
 
@@ -27,18 +28,24 @@ export class Tally {
     this.latenciesUs.record(ms > 0 ? Math.floor(ms * 1000) : 0, times);
   }
 
+  addToMax(waitingMs: number): void {
+    this.waitingMs = Math.max(this.waitingMs, waitingMs);
+  }
+
   addError(name: string, times = 1): void {
     this.errors[name] = (this.errors[name] ?? 0) + times;
   }
 
-  add({ done, latenciesUs, errors }: TallyShare): void {
+  add({ done, latenciesUs, errors, waitingMs }: TallyShare): void {
+    this.addToMax(waitingMs);
     this.done += done;
     this.latenciesUs.add(latenciesUs);
     for (const [name, count] of Object.entries(errors)) this.addError(name, count);
   }
 
   serialize(): TallyShare {
-    return { done: this.done, latenciesUs: this.latenciesUs.exportValues(), errors: this.errors };
+    const { done, errors, waitingMs } = this;
+    return { done, latenciesUs: this.latenciesUs.exportValues(), errors, waitingMs };
   }
 
   get failed(): number {

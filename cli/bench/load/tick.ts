@@ -14,12 +14,18 @@ export interface Tick {
   /** Age of the oldest request without a reply at that time; 0 if there is none. */
   readonly waitingMs: number;
   readonly operations: readonly (TallyShare & { readonly operation: OperationName })[];
+  /**
+   * Only in the last tick of a load that knows its span (`span.ts`). By tag: the successes that began during
+   * the measurement, minus those that ended during it.
+   */
+  readonly corrections?: readonly number[];
 }
 
 /** Final report of a worker. */
 export interface WorkerEnd {
   /** Start of the measurement, as a time of `machineClockMs`. */
   readonly beganMs: number;
+  /** The time by which the successes are divided for the rate. */
   readonly measuredMs: number;
   /** CPU time of all threads divided by elapsed time. Near 1 the worker itself was the bottleneck. */
   readonly cpuShare: number;
@@ -68,6 +74,15 @@ export class Counters {
     this.recordWait(tag, latencyMs);
   }
 
+  /**
+   * Counts a success that began in the warm-up. Its latency counts only for the maximum: the requests in
+   * flight are mostly slow ones, and those of both ends of a round would raise the percentiles.
+   */
+  recordWarmUpSuccess(tag: number, latencyMs: number): void {
+    this.#tallies[tag].done++;
+    this.#tallies[tag].addToMax(latencyMs);
+  }
+
   /** Records a latency sample without counting a successful request. */
   recordWait(tag: number, waitedMs: number, times = 1): void {
     this.#tallies[tag].addLatency(waitedMs, times);
@@ -80,7 +95,7 @@ export class Counters {
   /** @returns The measurements since the last call, and resets the counters. */
   drainTick(atMs: number, waitingMs = 0): Tick {
     const operations = this.#tallies.flatMap((tally, tag) => {
-      if (tally.latenciesUs.count === 0 && tally.failed === 0) return [];
+      if (tally.latenciesUs.count + tally.done + tally.failed === 0) return [];
       this.#tallies[tag] = new Tally();
       return { operation: operationNames[tag], ...tally.serialize() };
     });

@@ -71,7 +71,9 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
   const length = describeLength(first, figure) + (others.length > 0 ? " each, in turns" : "");
   return {
     head: [
-      `${servers === 0 ? hosts : ensemble.join(", ")}: ${describeLoad(parameters, figure, list)}; ${length}`,
+      `${servers === 0 ? hosts : ensemble.join(", ")}: ${
+        describeLoad([first, ...others], figure, list)
+      }; ${length}`,
     ],
     facts: [
       ...report.clusters.length === 1 ? describeServers(report, "server", connections) : [],
@@ -92,7 +94,7 @@ function describePair(sides: readonly Side[], { files, figure }: Sources, report
     return `${"AB"[at]}  ${source}: ${product}; ${describeLength(side, figure)}`;
   });
   return {
-    head: [...heads, describeLoad(sides[0].parameters, figure) + (files ? "" : "; A and B alternating")],
+    head: [...heads, describeLoad(sides, figure) + (files ? "" : "; A and B alternating")],
     facts: [
       ...sides.flatMap((side, at) =>
         describeServers(side, `server ${"AB"[at]}`, side.parameters.connections)

@@ -2,7 +2,8 @@
 import { formatBytes, formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Method } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
-import { causesFsyncs, isLock } from "../load/operations.ts";
+import { needsKeys } from "../load/layout.ts";
+import { causesFsyncs, hasValues, isLock, mustRunAlone } from "../load/operations.ts";
 import { lostConnectionsEnd, machineSaturated, notComplete, type Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
@@ -41,10 +42,14 @@ export interface Presentation {
   readonly decision: Decision | undefined;
 }
 
-/** @returns A description of the load, omitting its duration, its seed, and any setting that is varied. */
-export function describeLoad(load: SavedRun["parameters"], figure: Method["figure"], list?: string): string {
-  const { mix, connections, inFlight, rate, valueBytes, keys, distribution } = load;
-  const [operation] = Object.keys(mix);
+/** @returns The load of the variants, without duration, seed, and settings that are varied or unused. */
+export function describeLoad(variants: readonly SavedRun[], figure: Method["figure"], list?: string): string {
+  const { mix, connections, rate, valueBytes, keys, distribution } = variants[0].parameters;
+  const operations = Object.keys(mix);
+  const [operation] = operations;
+  // With a goal, the requests in flight follow the number of connections.
+  const inFlights = new Set(variants.map(({ parameters }) => parameters.inFlight));
+  const inFlight = mustRunAlone(operation) ? 1 : [...inFlights].join(" or ");
   const isSearch = figure === "highestRate";
   const unless = (flag: string, text: string | false) => flag !== list && text ? [text] : [];
   const sessions = [
@@ -60,8 +65,11 @@ export function describeLoad(load: SavedRun["parameters"], figure: Method["figur
     Object.entries(mix).map(([operation, weight]) => `${operation}=${weight}`).join(),
     sessions.join(", "),
     ...unless("rate", !isSearch && (rate === null ? "closed loop" : `${rate}/s on schedule`)),
-    ...unless("value-size", `values of ${[...new Set(valueBytes)].join(" to ")} bytes`),
-    ...unless("keys", `${keys} keys (${distribution})`),
+    ...unless(
+      "value-size",
+      operations.some(hasValues) && `values of ${[...new Set(valueBytes)].join(" to ")} bytes`,
+    ),
+    ...unless("keys", needsKeys(new Set(operations)) && `${keys} keys (${distribution})`),
   ].filter(Boolean).join("; ");
 }
 

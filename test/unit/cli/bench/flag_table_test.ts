@@ -110,6 +110,14 @@ describe("a run", () => {
     );
   });
 
+  test.each([
+    ["--mix watch --in-flight 8", "1 in flight each; closed loop; values of 100 bytes; 1 s"],
+    ["--mix connect", "1 in flight each; closed loop; 1 s"],
+    ["--connections 10,50 --rate 1k --goal p99<5ms", "25 or 5 in flight on each connection"],
+  ])("with %s names the load that ran", async (words, load) => {
+    expect((await bench(words)).out).toContain(load);
+  });
+
   test("with --csv gives a remark once", async () => {
     expect((await bench("--keys 1,500 --csv")).err.split(list)).toHaveLength(2);
   });

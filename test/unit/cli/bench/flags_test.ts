@@ -1,8 +1,9 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { buildReadWriteMix, parseMix } from "../../../../cli/bench/load/operations.ts";
 import {
   createCountParser,
   createListParser,
+  listFlags,
   parseFaultFlag,
   parseGoalFlag,
   parsePercentFlag,
@@ -10,10 +11,14 @@ import {
   parseVaryFlag,
 } from "../../../../cli/bench/flags.ts";
 import { createWholeNumberParser, parseDurationFlag } from "../../../../cli/lib/kit/flags.ts";
-import type { BenchFlags } from "../../../../cli/bench/options.ts";
+import { type BenchFlags, defineFlags } from "../../../../cli/bench/options.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import { planRound, readQuestion } from "../../../../cli/bench/question.ts";
+import * as tls from "../../../../cli/lib/kit/connect/client_tls.ts";
 import { run } from "../_run.ts";
+
+const listRemarks = (words: string) =>
+  readQuestion(defineFlags().parse(words.split(" "), { from: "user" }).opts()).remarks;
 
 describe("--mix", () => {
   test("reads operations with and without weights, in the order of the report", () => {
@@ -91,6 +96,32 @@ describe("values of flags", () => {
       readQuestion({ rate: createListParser(createCountParser(1e6))(text) }).remarks;
     expect(remarksOn("4,500")).toEqual(["--rate 4,500 is a list of 4 and 500. For one value, write 4500."]);
     expect(["4500", "1,10,100", "500,1k", "1000,200"].flatMap(remarksOn)).toEqual([]);
+  });
+
+  test.each([
+    "--connections 10,100,500",
+    "--connections 10,100",
+    "--connections 128,256",
+    "--in-flight 16,128",
+    "--rate 100,500",
+    "--keys 1,100,500",
+    "--value-size 128,256,512",
+    "--servers 1 --fsync-delay 0,100ms",
+    "--mix watch --in-flight 1 --value-size 1k",
+  ])("%s gets no remark", (words) => {
+    expect(listRemarks(words)).toEqual([]);
+  });
+
+  test.each([
+    ["--value-size 65,536", "For one value, write 65536."],
+    ["--servers 1 --vary jute.maxbuffer=4,194,304", "For one value, write 4194304."],
+    ["--mix watch --in-flight 1,8", "--in-flight has no effect on --mix watch."],
+    ["--mix create,sync --keys 5", "--keys has no effect on --mix create,sync."],
+    ["--mix watch --distribution zipf", "--distribution has no effect"],
+    ["--mix lock --depth 2", "--depth has no effect"],
+    ["--mix connect --value-size 1k", "--value-size has no effect"],
+  ])("%s gets a remark", (words, remark) => {
+    expect(listRemarks(words)).toEqual([expect.stringContaining(remark)]);
   });
 
   test("goals and percentages need their units", () => {
@@ -175,6 +206,7 @@ describe("zoon bench", () => {
         ["--vary", "forceSync=yes"],
         ["--observers", "0,2"],
         ["--mix", "lock", "--workers", "2"],
+        ["--mix", "lock", "--in-flight", "2"],
         ["--goal", "create:p99<5ms"],
         ["--fail-if-slower", "10%"],
         ["--fault", "kill:leader@3s", "--duration", "3s"],
@@ -216,6 +248,36 @@ describe("zoon bench", () => {
     async (flags) => {
       const { err, exitCode } = await bench("--servers", "3", ...flags.split(" "));
       expect([exitCode, err]).toEqual([2, expect.stringContaining("--observers")]);
+    },
+  );
+
+  test.each(["--ops 1k,2k", "--workers 1,2", "--duration 1s,2s", "--distribution uniform,zipf"])(
+    "refuses %s, and names the flags that take a list",
+    async (words) => {
+      const { err, exitCode } = await bench(...words.split(" "));
+      expect([exitCode, err]).toEqual([
+        2,
+        expect.stringMatching(/takes one value. Only --servers, .* take a list/),
+      ]);
+    },
+  );
+
+  test("names the flags that take a list in its help, and no others", () => {
+    const { options } = defineFlags();
+    const named = options.filter(({ long, helpGroupHeading }) => helpGroupHeading?.includes(long!));
+    expect(named.map(({ long }) => long)).toEqual(listFlags.filter((flag) => flag !== "--vary"));
+    for (const option of named) {
+      expect(option.parseArg!<unknown>(option.long === "--fsync-delay" ? "0,1ms" : "1,2", undefined))
+        .toHaveLength(2);
+    }
+  });
+
+  test.each(["--servers 1", "check --servers 1", "--servers 1 --vary client.portUnification=true,false"])(
+    "refuses TLS with %s, and says how to measure it",
+    async (words) => {
+      using _tls = spyOn(tls, "getClientTls").mockReturnValue({});
+      const { err, exitCode } = await bench(...words.split(" "));
+      expect([exitCode, err]).toEqual([2, expect.stringContaining("zoon ensemble 1 --tls")]);
     },
   );
 

@@ -1,0 +1,43 @@
+/** Warns about flags that probably do not do what the user meant. */
+import { needsKeys } from "./load/layout.ts";
+import { hasValues, type MixPart, mustRunAlone } from "./load/operations.ts";
+import { type BenchFlags, defineFlags } from "./options.ts";
+import { joinWords } from "./report/names.ts";
+
+export function warnAboutUnusedFlags(flags: BenchFlags, mix: readonly MixPart[]): string[] {
+  const operations = mix.map(({ operation }) => operation);
+  const { inFlight, valueSize, keys, distribution, depth } = flags;
+  const unused = {
+    ...operations.some(mustRunAlone) && { "in-flight": inFlight?.some((count) => count > 1) },
+    ...!operations.some(hasValues) && { "value-size": valueSize },
+    ...!needsKeys(new Set(operations)) && { keys, distribution, depth },
+  };
+  return Object.entries(unused).filter(([, value]) => value).map(([flag]) =>
+    `--${flag} has no effect on --mix ${operations.join()}.` +
+    (flag === "in-flight" ? " For more load, raise --connections." : "")
+  );
+}
+
+/**
+ * Warns if a list looks like one number that its flag accepts, such as 4,500. Round values before a comma, as
+ * in 10,100, look like a list.
+ *
+ * @param key The key of `--vary`.
+ */
+export function warnIfThousandsSeparator(flag: string, labels: readonly string[], key?: string): string[] {
+  const [list, number] = [labels.join(), labels.join("")];
+  if (!/^\d{1,3}(,\d{3})+(ms)?$/.test(list) || list.includes("0,")) return [];
+  if (key === undefined && !accepts(flag, number)) return [];
+  const typed = key === undefined ? `--${flag} ${list}` : `${key}=${list}`;
+  return [`${typed} is a list of ${joinWords(labels)}. For one value, write ${number}.`];
+}
+
+function accepts(flag: string, value: string): boolean {
+  const option = defineFlags().options.find((each) => each.name() === flag)!;
+  try {
+    option.parseArg!(value, undefined);
+    return true;
+  } catch {
+    return false;
+  }
+}
