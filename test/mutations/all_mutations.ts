@@ -1,3 +1,4 @@
+import { calibration } from "./calibration.ts";
 import { clickHouse } from "./clickhouse.ts";
 import { commands } from "./commands.ts";
 import { consensus } from "./consensus.ts";
@@ -36,6 +37,7 @@ export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   subtrees,
   targets,
   outages,
+  calibration,
   commands,
   "ClickHouse": clickHouse,
 };

@@ -1,12 +1,7 @@
-import type { Mutation } from "./mutation.ts";
+import { listMutations, type Mutation } from "./mutation.ts";
 
 const transactions = "test/unit/cli/shell/transactions_test.ts";
 const verdicts = "test/unit/cli/bench/verdicts_test.ts";
-
-/** Makes the mutations of one file that one test notices, from a bug and its `from` and `to`. */
-function listMutations(file: string, test: string, bugs: Record<string, [string, string]>): Mutation[] {
-  return Object.entries(bugs).map(([bug, [from, to]]) => ({ bug, file, from, to, noticedBy: [test] }));
-}
 
 /** The shell, the bench, the client's watches and `zoon watch`. */
 export const commands: readonly Mutation[] = [

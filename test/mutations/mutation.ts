@@ -14,6 +14,15 @@ export interface Mutation {
   readonly noticedBy: readonly string[];
 }
 
+/** Makes the mutations of one file that one test notices, from a bug and its `from` and `to`. */
+export function listMutations(
+  file: string,
+  test: string,
+  bugs: Record<string, [string, string]>,
+): Mutation[] {
+  return Object.entries(bugs).map(([bug, [from, to]]) => ({ bug, file, from, to, noticedBy: [test] }));
+}
+
 /** @returns The file with the mutation. @throws {Error} If the mutation does not apply. */
 export function mutated(source: string, { bug, file, from, to }: Mutation): string {
   const count = source.split(from).length - 1;

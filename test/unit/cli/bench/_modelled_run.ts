@@ -35,7 +35,6 @@ export const isServerB = ({ servers }: BenchPlan) => servers[0].port === 2;
 /** @returns Also the plan of each round. */
 export async function runModelled(words: string, model: Model = () => ({})) {
   const plans: BenchPlan[] = [];
-  using printed = collectPrinted();
   using _prepare = spyOn(Bench.prototype, "prepare").mockImplementation(function (this: Bench) {
     this.facts = [{ server: this.target.hosts }];
     return Promise.resolve({ path: "/bench" } as BenchTree);
@@ -60,12 +59,17 @@ export async function runModelled(words: string, model: Model = () => ({})) {
       return outcome;
     },
   );
+  return { ...await runInVirtualTime(words), plans };
+}
+
+export async function runInVirtualTime(words: string) {
+  using printed = collectPrinted();
   jest.useFakeTimers();
   try {
     // As in the whole program, the flags after `check` and `compare` are theirs.
     await defineBenchCommand().enablePositionalOptions().parseAsync(words.split(" "), { from: "user" });
     const { out, err } = printed;
-    return { code: process.exitCode, out, err, plans, last: out.trimEnd().split("\n").at(-1) };
+    return { code: process.exitCode, out, err, last: out.trimEnd().split("\n").at(-1) };
   } finally {
     jest.useRealTimers();
     process.exitCode = 0;

@@ -1,0 +1,193 @@
+/** Servers of known speed, in virtual time. They exist only as sockets, and record what they receive. */
+import { jest, spyOn } from "bun:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { JuteReader } from "../../../../src/jute/reader.ts";
+import { ErrorCode } from "../../../../src/protocol/error_code.ts";
+import { OpCode } from "../../../../src/protocol/op_code.ts";
+import { ByteWriter, frame } from "../../../wire/frames.ts";
+
+/** A request waits for its turn, then for its latency, and then for the earlier replies of its session. */
+export interface VirtualServer {
+  /** It serves one request after the other, and each takes this long (default: 1 ms). With 0, all at once. */
+  readonly serviceMs?: number;
+  /** Latencies of a read and of a write, during which it serves other requests (default: 0). */
+  readonly readMs?: number;
+  readonly writeMs?: number;
+  /** If true, `writeMs` is one fsync. The writes that arrive during an fsync share the next one. */
+  readonly hasBatches?: boolean;
+  /** From when to when it serves nothing, from the start of the load. */
+  readonly hangsMs?: readonly [number, number];
+}
+
+export interface Session {
+  readonly server: VirtualServer;
+  timeoutMs?: number;
+  pending: number;
+  lastReplyMs: number;
+}
+
+/** A request, as a server has received and answered it. */
+export interface Received {
+  readonly session: Session;
+  readonly op: number;
+  /** The request after its header. */
+  readonly record: Uint8Array;
+  /** The session's pending requests, including this one. */
+  readonly pending: number;
+  readonly atMs: number;
+  readonly replyMs: number;
+}
+
+type Send = (message: ByteWriter) => void;
+type Handlers = Record<string, (...all: unknown[]) => void>;
+
+const writeOps: readonly number[] = [
+  OpCode.createSession,
+  OpCode.closeSession,
+  OpCode.create,
+  OpCode.delete,
+  OpCode.setData,
+  OpCode.multi,
+];
+
+/** The resolution of virtual time. Its multiples are exact as floats, and in nanoseconds. */
+export const stepMs = 1 / 64;
+
+/** Has just enough of a tree for the watch load and the locks. Sets and reads of other paths succeed. */
+class Tree {
+  readonly #znodes = new Map<string, Uint8Array | null>();
+  readonly #watchers = new Map<string, Send[]>();
+  #sequence = 0;
+
+  serve(request: JuteReader, send: Send, close: () => void): void {
+    const [xid, op] = [request.int(), request.int()];
+    const reply = (code = 0) => new ByteWriter().int(xid).long(0).int(code);
+    if (op === OpCode.closeSession) return close();
+    if (op === OpCode.ping || op === OpCode.multi) return send(reply());
+    let path = request.string()!;
+    if (op === OpCode.create) {
+      if (path.endsWith("-")) path += String(this.#sequence++).padStart(10, "0");
+      if (this.#znodes.has(path)) return send(reply(ErrorCode.nodeExists));
+      this.#znodes.set(path, request.buffer());
+    } else if (op === OpCode.getChildren) {
+      const names = [...this.#znodes.keys()].map((each) => each.slice(path.length + 1));
+      return send(names.reduce((list, name) => list.buffer(Buffer.from(name)), reply().int(names.length)));
+    } else if (op === OpCode.getData) {
+      if (path.includes("/lock") && !this.#znodes.has(path)) return send(reply(ErrorCode.noNode));
+      if (request.bool()) this.#watchers.set(path, [...this.#watchers.get(path) ?? [], send]);
+      return send(reply().buffer(this.#znodes.get(path) ?? new Uint8Array()));
+    } else if (op === OpCode.delete || op === OpCode.setData) {
+      this.#znodes.delete(path);
+      for (const watcher of this.#watchers.get(path) ?? []) watcher(new ByteWriter().int(-1).long(0).int(0));
+      this.#watchers.delete(path);
+    }
+    send(reply());
+  }
+}
+
+/** The first server has port 1, the second port 2, and so on. */
+export class VirtualServers {
+  /** The requests of the current load, without pings. */
+  received: Received[] = [];
+  readonly #servers;
+  /** In order of time. */
+  readonly #replies: { atMs: number; send(): void }[] = [];
+  #tree = new Tree();
+  #beganMs = Infinity;
+  #needsTurn = false;
+
+  constructor(servers: readonly VirtualServer[]) {
+    this.#servers = servers.map((server) => ({ server, freeMs: 0, fsyncBeginsMs: -Infinity }));
+  }
+
+  /** Call when the sessions of a load are open. */
+  beginLoad(): void {
+    this.#beganMs = performance.now();
+    this.#tree = new Tree();
+    this.received = [];
+  }
+
+  /** Lets virtual time pass until the work ends. The timers must be fake. */
+  async serve<T>(work: () => Promise<T>): Promise<T> {
+    const dial = ({ port, socket }: { port: number; socket: Handlers }) =>
+      Promise.resolve().then(() => socket.open(this.#accept(port, socket)));
+    using _connect = spyOn(Bun, "connect").mockImplementation(dial as never);
+    using _immediate = spyOn(globalThis, "setImmediate").mockImplementation(
+      ((run: () => void) => run()) as never,
+    );
+    this.#beganMs = Infinity;
+    const result = work();
+    let hasEnded = false;
+    void Promise.allSettled([result]).then(() => hasEnded = true);
+    const replies = this.#replies;
+    while (!hasEnded) {
+      const toMs = Math.min(Math.floor(performance.now()) + 1, replies[0]?.atMs ?? Infinity);
+      jest.advanceTimersByTime(Math.max(0, toMs - performance.now()));
+      while (replies[0]?.atMs <= toMs) replies.shift()!.send();
+      // A whole event-loop turn is slow. Only the chains of promises around a session need one.
+      await (this.#needsTurn || this.#beganMs === Infinity ? nextTurn() : null);
+      this.#needsTurn = false;
+    }
+    return result;
+  }
+
+  #accept(port: number, socket: Handlers) {
+    const session: Session = { server: this.#servers[port - 1].server, pending: 0, lastReplyMs: 0 };
+    const send: Send = (message) => socket.data(raw, frame(message.bytes()));
+    const receive = (bytes: Uint8Array) => {
+      const readInt = (at: number) => new JuteReader(bytes, at).int();
+      const op = session.timeoutMs === undefined ? OpCode.createSession : readInt(4);
+      session.timeoutMs ??= readInt(12);
+      const replyMs = session.lastReplyMs = Math.max(session.lastReplyMs, this.#findReplyMs(port, op));
+      const pending = ++session.pending;
+      if (op !== OpCode.ping) {
+        this.received.push({
+          session,
+          op,
+          record: bytes.subarray(8),
+          pending,
+          atMs: performance.now(),
+          replyMs,
+        });
+      }
+      this.#replies.splice(this.#replies.findLastIndex(({ atMs }) => atMs <= replyMs) + 1, 0, {
+        atMs: replyMs,
+        send: () => {
+          session.pending--;
+          this.#needsTurn ||= op === OpCode.createSession || op === OpCode.closeSession;
+          if (op !== OpCode.createSession) {
+            this.#tree.serve(new JuteReader(bytes), send, () => socket.close(raw));
+          } else send(new ByteWriter().int(0).int(60_000).long(1).buffer(new Uint8Array(16)).bool(false));
+        },
+      });
+    };
+    const raw = {
+      setNoDelay() {},
+      terminate() {},
+      write(bytes: Uint8Array, start = 0, length = bytes.length) {
+        const frames = new JuteReader(bytes.slice(start, start + length));
+        while (frames.remaining > 0) receive(frames.buffer()!);
+        return length;
+      },
+    };
+    return raw;
+  }
+
+  #findReplyMs(port: number, op: number): number {
+    // A load begins at a whole millisecond, so its timers never fire in the middle of a step of `serve`.
+    if (this.#beganMs === Infinity) return Math.floor(performance.now()) + 1;
+    const state = this.#servers[port - 1];
+    const { serviceMs = 1, readMs = 0, writeMs = 0, hasBatches, hangsMs = [0, 0] } = state.server;
+    const [hangFromMs, hangToMs] = hangsMs.map((ms) => this.#beganMs + ms);
+    let ms = Math.max(performance.now(), state.freeMs) + serviceMs;
+    if (ms >= hangFromMs && ms < hangToMs) ms = hangToMs;
+    state.freeMs = ms;
+    const isWrite = writeOps.includes(op);
+    if (isWrite && hasBatches) {
+      if (ms > state.fsyncBeginsMs) state.fsyncBeginsMs = Math.max(ms, state.fsyncBeginsMs + writeMs);
+      ms = state.fsyncBeginsMs;
+    }
+    const replyMs = Math.ceil((ms + (isWrite ? writeMs : readMs)) / stepMs) * stepMs;
+    return Math.max(performance.now() + stepMs, replyMs);
+  }
+}
