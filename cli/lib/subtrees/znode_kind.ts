@@ -43,8 +43,8 @@ export async function readKinds(
     }
     writeMultiEnd(body);
   }).catch((error: unknown) => {
-    // The operator may have limited multiReads.
-    if (error instanceof BadArgumentsError) return null;
+    // The operator may have limited multiReads, and `zoon at` has none.
+    if (error instanceof BadArgumentsError || error instanceof UnimplementedError) return null;
     throw error;
   });
   return await Promise.all(paths.map((path) => {
