@@ -105,6 +105,9 @@ zoonTest("Zoon opens the data of an Apache server that hashed /café in ASCII", 
   await create(apache, "/café");
   await apache.kill();
   await expectOpens("/café");
+  for (const words of [["upgrade-check", dataDir], ["backup", "save", dataDir, makeTempPath()]]) {
+    expect((await runZoon(words)).err).toContain("differs from the digest of txn");
+  }
 
   // At a start, Apache writes a snapshot and begins a new log.
   apache = await startServer({

@@ -208,6 +208,8 @@ describe("LineWriter", () => {
     lines.writeLine("last words\n");
     lines.writeWaitingNow();
     expect(file.text).toBe("last words\n");
+    lines.writeLine("later\n");
+    expect(file.text).toBe("last words\nlater\n");
   });
 
   test("writes to a real descriptor", async () => {
