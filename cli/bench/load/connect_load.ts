@@ -24,8 +24,8 @@ export class ConnectLoad extends Load {
     for (const number of this.share.connections) void this.#runClient(number);
   }
 
-  protected override measureSpanMs(): number | undefined {
-    return this.#span.measureMs();
+  protected override measureSpanMs(timedMs: number): number | undefined {
+    return this.#span.measureMs(timedMs);
   }
 
   protected oldestPendingMs(): number {

@@ -99,7 +99,7 @@ export abstract class Load implements Worker {
    */
   protected abstract buildFinalReport(nowMs: number, endMs: number): Partial<WorkerEnd>;
   /** @returns The time that belongs to the requests of the measurement, once all of them have a reply. */
-  protected measureSpanMs(): number | undefined {
+  protected measureSpanMs(_timedMs: number): number | undefined {
     return undefined;
   }
   /** Called when the phase changes to "measuring" or "draining". */
@@ -139,7 +139,7 @@ export abstract class Load implements Worker {
     }
     this.#connections.stop();
     const own = this.buildFinalReport(nowMs, this.beganMs + timedMs);
-    const spanMs = this.#isFinished ? this.measureSpanMs() : undefined;
+    const spanMs = this.#isFinished ? this.measureSpanMs(timedMs) : undefined;
     const corrections = spanMs === undefined ? undefined : this.#corrections;
     if (this.isCounting) this.#onTick({ ...this.counters.drainTick(elapsedMs), corrections });
     this.phase = "ended";

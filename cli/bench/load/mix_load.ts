@@ -159,8 +159,8 @@ export class MixLoad extends Load implements ConnectionHost {
     return this.left > 0 && this.drainedMs < Math.min(lastCallMs, lastCall.maxMs + this.diskWaitMs);
   }
 
-  protected override measureSpanMs(): number | undefined {
-    return this.#span.measureMs();
+  protected override measureSpanMs(timedMs: number): number | undefined {
+    return this.#span.measureMs(timedMs);
   }
 
   protected oldestPendingMs(): number {

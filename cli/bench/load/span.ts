@@ -71,6 +71,26 @@ export class OpenLoopSpan {
   }
 }
 
+/** The requests in flight at one end of a measurement: their number, and the means of their times. */
+class Edge {
+  count = 0;
+  replyMs = 0;
+  latencyMs = 0;
+
+  add(sentMs: number, replyMs: number): void {
+    this.count++;
+    this.replyMs += (replyMs - this.replyMs) / this.count;
+    this.latencyMs += (replyMs - sentMs - this.latencyMs) / this.count;
+  }
+
+  /** True if chance explains the difference between the latencies of both ends. */
+  resembles(other: Edge): boolean {
+    const count = Math.min(this.count, other.count);
+    const noiseMs = 2 * Math.max(this.latencyMs, other.latencyMs) / Math.sqrt(count);
+    return Math.abs(this.latencyMs - other.latencyMs) <= noiseMs;
+  }
+}
+
 /**
  * In a closed loop, each reply starts the next request. A chain of requests lasts from its last reply of the
  * warm-up to its last reply of all. The span of a server is the mean of its chains.
@@ -81,10 +101,7 @@ export class ClosedLoopSpan {
   #hasEmptyChain = false;
 
   constructor(servers: number) {
-    this.#servers = Array.from(
-      { length: servers },
-      () => ({ count: 0, starts: 0, startsMs: 0, ends: 0, endsMs: 0 }),
-    );
+    this.#servers = Array.from({ length: servers }, () => ({ count: 0, start: new Edge(), end: new Edge() }));
   }
 
   /** @param isLast True if no request follows this one. */
@@ -92,25 +109,25 @@ export class ClosedLoopSpan {
     if (replyMs < 0) return;
     const server = this.#servers[connection % this.#servers.length];
     if (sentMs >= 0) server.count++;
-    else {
-      server.starts++;
-      server.startsMs += replyMs;
-      this.#hasEmptyChain ||= isLast;
-    }
+    else server.start.add(sentMs, replyMs);
     if (!isLast) return;
-    server.ends++;
-    server.endsMs += replyMs;
+    server.end.add(sentMs, replyMs);
+    this.#hasEmptyChain ||= sentMs < 0;
   }
 
-  /** @returns Undefined without a warm-up, or if a request outlasted the measurement. */
-  measureMs(): number | undefined {
-    const ms = joinSpans(
-      this.#servers.map(({ count, starts, startsMs, ends, endsMs }) => ({
-        count,
-        ms: endsMs / ends - startsMs / starts,
-      })),
-    );
-    return ms > 0 && !this.#hasEmptyChain ? ms : undefined;
+  /**
+   * @param timedMs The duration of the measurement.
+   * @returns Undefined without a warm-up, or if a request outlasted the measurement.
+   */
+  measureMs(timedMs: number): number | undefined {
+    const busy = this.#servers.filter(({ count }) => count > 0);
+    if (this.#hasEmptyChain || busy.some(({ start, end }) => start.count === 0 || end.count === 0)) {
+      return undefined;
+    }
+    // A deep pipeline drains faster than it runs, which would raise the rate.
+    if (!busy.every(({ start, end }) => start.resembles(end))) return timedMs;
+    const ms = joinSpans(busy.map(({ count, start, end }) => ({ count, ms: end.replyMs - start.replyMs })));
+    return ms > 0 ? ms : undefined;
   }
 }
 
