@@ -92,10 +92,13 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
   });
   const isQuorum = hasQuorum(membership, [id, ...present.keys()]);
   if (isQuorum && rules.isBootstrapping) return election;
-  // An empty server needs no operator if the others can elect a leader without it.
+  // An empty or damaged server needs no operator if the others can elect a leader without it.
   const sound = told.filter(({ state, isAcceptedKnown }) => state === "whole" && isAcceptedKnown);
-  const needsEmpty = !hasQuorum(membership, sound.map(({ id }) => id));
-  const step = chooseNextStep(told.filter(({ state }) => needsEmpty || state !== "empty"), isQuorum);
+  const needsAll = !hasQuorum(membership, sound.map(({ id }) => id));
+  const isSpare = (voter: Voter) =>
+    voter.state === "empty" ||
+    (voter.state === "damaged" && sound.every((one) => !lacksCommitted(one, voter)));
+  const step = chooseNextStep(told.filter((voter) => needsAll || !isSpare(voter)), isQuorum);
   if (missing.length > 0) {
     return {
       cause: "missing servers",

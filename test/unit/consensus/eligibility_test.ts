@@ -105,6 +105,7 @@ const table: Row[] = [
   ["all are there, and the whole one has what the others had", damaged("1a5"), beside(whole, empty), "lacks data; votes for 2; election", { nowMs: 200 }],
   ["all are there, and it has less", { ...damaged("1a5"), committed: 0 }, beside(dataOf("1a4"), empty), "lacks data; lost data: repair 1"],
   ["an empty voter follows a leader that lacks a committed txn", { ...damaged("1a5"), isDeclaredNew: true }, [leading(2, setBack), looking(3, empty, { state: "FOLLOWING", leader: 2, zxid: setBack.zxid, peerEpoch: 2 })], "lacks data; refuses 2; other history: move away 1"],
+  ["a damaged server beside two whole ones that are slow to elect", damaged("1a5"), beside(whole, whole), "lacks data; votes for 3; election"],
   ["damage on all", damaged("1a5"), beside(damaged("1a6"), damaged("1a4")), "lacks data; lost data: repair 2"],
 
   // Rule 4.
