@@ -40,7 +40,7 @@ export class ClientRequests {
   }
 
   /** @returns Null for a txn without a client, and for one that only records an error. */
-  originOf({ clientId, zxid }: TxnHeader, body: TxnBody): Origin | null {
+  originOf({ clientId, cxid, zxid }: TxnHeader, body: TxnBody): Origin | null {
     const requests = this.#bySession.get(clientId);
     if (requests === undefined) return null;
     const { sent, next } = requests;
@@ -56,6 +56,8 @@ export class ClientRequests {
       late.zxid = zxid;
       return { operation: late.operation, problem: "late", earlierZxid: sent[next - 1].zxid };
     }
+    // A leader's own expiry of a session has cxid 0. `EphemeralsOnce` judges such a second end.
+    if (body.type === OpCode.closeSession && cxid === 0) return null;
     const again = sent.findLast(fits);
     return again === undefined
       ? null

@@ -57,9 +57,9 @@ class Round {
   }
 
   /** Adds the next txn. */
-  txn(body: TxnBody, session = alice): number {
+  txn(body: TxnBody, session = alice, cxid = 0): number {
     const zxid = makeZxid(1, this.#earlier + this.txns.length + 1);
-    const entry = entryOf(body, { zxid, clientId: session });
+    const entry = entryOf(body, { zxid, clientId: session, cxid });
     this.txns.push({ zxid, entry });
     this.#tree.apply(entry, 0, entry.length, null, null);
     return zxid;
@@ -326,6 +326,19 @@ test("A second end of a session is excused only for Apache, and only if it delet
   expect(judgeEnd(2800, bob, { type: OpCode.closeSession, paths: ["/a"] })).toEqual([
     "EphemeralsOnce: session 0x200 ends in 0x100000005 with [/a], and owns []",
   ]);
+});
+
+test("An expiry after a client's closeSession is not that request again", () => {
+  const judgeEnd = (staleMs: number | null, cxid: number) => {
+    const round = new Round();
+    round.send({ kind: "closeSession", path: "" }, bob);
+    round.txn(ends, bob, 2);
+    round.txn(ends, bob, cxid);
+    return round.judge(new Judge({ tickMs: 400, staleMs })).map((one) => one.split(":")[0]);
+  };
+  expect(judgeEnd(2800, 0)).toEqual([]);
+  expect(judgeEnd(2800, 2)).toEqual(["AtMostOnce"]);
+  expect(judgeEnd(null, 0)).toEqual(["EphemeralsOnce"]);
 });
 
 test("An early expiry is excused only for Apache, and only if the session began during a recent fault", () => {
