@@ -60,11 +60,13 @@ async function countRepliesAmidHandshakes(zk: ZooKeeper, port: number): Promise<
           handshakes++;
           done(raw);
         },
+        // On a busy machine, the server may end a handshake after its 10 s.
+        close: (raw: Bun.Socket) => done(raw),
         connectError: (_raw: Bun.Socket, error: Error) => fail(error),
       };
       Bun.connect({ hostname: "127.0.0.1", port, tls, socket }).catch(fail);
     })));
-  while (handshakes < clients) {
+  while (Bun.peek.status(sockets) === "pending") {
     await zk.exists("/");
     replies.push(handshakes);
   }
