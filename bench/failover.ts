@@ -63,11 +63,10 @@ if (import.meta.main) {
   await runBench("bench:failover", options, async (rig) => {
     const sides = bothSides.filter(([side]) => rig.wants(side));
     const rows = await failoverRows(rig, sides, { ...options, fault: options.silent ? "silent" : "killed" });
+    const surroundings = rig.surroundings(rig.wants("apache") ? apacheVersion : undefined);
     return {
       pages: {
-        "": `${rig.surroundings(rig.wants("apache") ? apacheVersion : undefined)}\n\n${
-          ratioTable("Apache", rows)
-        }`,
+        "": `${surroundings}\n\n${ratioTable("Apache", rows)}`,
       },
       figures: rows,
     };

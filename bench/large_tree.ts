@@ -149,11 +149,10 @@ if (import.meta.main) {
   await runBench("bench:large", options, async (rig) => {
     ensureApache(apacheVersion);
     const rows = await largeTreeRows(rig, bothSides, options.rounds);
+    const table = ratioTable("Apache", rows.filter(hasRange));
     return {
       pages: {
-        "performance.md": `${rig.surroundings(apacheVersion)}\n\n${
-          ratioTable("Apache", rows.filter(hasRange))
-        }`,
+        "performance.md": `${rig.surroundings(apacheVersion)}\n\n${table}`,
       },
       figures: rows,
     };

@@ -97,14 +97,13 @@ export class Rig {
     const java = () => /version "([^"]+)"/.exec(spawnSync("java", ["-version"]).stderr.toString())?.[1];
     const [date, gib] = [new Date().toISOString().slice(0, 10), Math.round(memoryBytes / 2 ** 30)];
     const [before, after] = busy.map((share) => Math.round(share * 100));
+    const andApache = apache
+      ? `; Apache ZooKeeper ${apache === "3.8" ? apache : apacheReleases[apache]} on Java ${java()}`
+      : "";
     return [
       `${date}: ${cores} cores (${cpu}), ${gib} GiB, ${/^\S+ \d+\.\d+/.exec(system)?.[0]}; ` +
       `a write of 512 bytes and its fdatasync take ${this.#syncMs().toFixed(2)} ms.`,
-      `Zoon ${manifest.version} on ${runtime}${
-        apache
-          ? `; Apache ZooKeeper ${apache === "3.8" ? apache : apacheReleases[apache]} on Java ${java()}`
-          : ""
-      }.`,
+      `Zoon ${manifest.version} on ${runtime}${andApache}.`,
       `Other work took ${before}% of the cores before the run and ${after}% after it.` +
       (Math.max(...busy) > 0.1 ? " **Taken on a busy machine.**" : ""),
     ].join("\n");

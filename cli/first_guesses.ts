@@ -31,9 +31,8 @@ export function adviseOnUnknownCommand(words: readonly string[]): string | null 
   const guess = guesses.find(([names]) => names.test(name));
   if (guess !== undefined) return `${name} is not a command; ${guess[1]}`;
   if (Object.hasOwn(nodeActions, name)) {
-    return `${name} is a subcommand of zoon ensemble; run: zoon ensemble ${
-      words.map(quoteForShell).join(" ")
-    }`;
+    const typed = words.map(quoteForShell).join(" ");
+    return `${name} is a subcommand of zoon ensemble; run: zoon ensemble ${typed}`;
   }
   if (name.endsWith(".cfg")) return `to start a server with this file: zoon server ${quoteForShell(name)}`;
   if (name.endsWith(".zk")) return `to run a script: zoon shell -f ${quoteForShell(name)}`;

@@ -20,9 +20,8 @@ export function enterOwnNamespaces(): void {
   const missing = tools.filter((tool) => Bun.which(tool) === null);
   if (missing.length > 0) {
     console.error(
-      `Not in the PATH: ${
-        missing.join(", ")
-      }. This needs Linux with util-linux, iproute2, nftables, e2fsprogs and a C compiler.`,
+      `Not in the PATH: ${missing.join(", ")}. ` +
+        "This needs Linux with util-linux, iproute2, nftables, e2fsprogs and a C compiler.",
     );
     process.exit(1);
   }

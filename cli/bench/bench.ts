@@ -171,9 +171,8 @@ async function warnAboutOtherRuns(tree: BenchTree): Promise<string[]> {
   for (const { path, createdMs } of others) {
     const age = formatDuration(Math.max(0, Date.now() - createdMs));
     writeErr(
-      `zoon: another run created ${path} ${age} ago. If that run has ended: ${
-        tree.formatRemovalCommand(path)
-      }\n`,
+      `zoon: another run created ${path} ${age} ago. ` +
+        `If that run has ended: ${tree.formatRemovalCommand(path)}\n`,
     );
   }
   return others.map(({ path }) => path);

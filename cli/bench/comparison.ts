@@ -245,9 +245,8 @@ function describeDifference(
   const times = `${format(factor)} times (${range})`;
   return {
     opsPerSecond: `${appendVerb(more, "do", "does")} ${times} as many ${requests} as ${less}.`,
-    p50Ms: `${
-      appendVerb(more, "are", "is")
-    } ${times} slower than ${less}, by the median latency of ${requests}.`,
+    p50Ms: `${appendVerb(more, "are", "is")} ${times} slower than ${less}, ` +
+      `by the median latency of ${requests}.`,
     highestRate: `${appendVerb(more, "meet")} the goal at ${times} the rate of ${less}.`,
     pauseMs: `With ${more}, the slowest request takes ${times} as long as with ${less}.`,
   }[figure];
@@ -268,9 +267,8 @@ function describeTie(estimate: FigureEstimate, [a, b]: string[], requests: strin
     highestRate: " by the highest rate",
     pauseMs: " by the slowest request",
   }[figure];
-  return `The bench cannot tell ${b} from ${a}${basis}${
-    high / low > usefulRangeMax ? "" : `: between ${range}`
-  }.`;
+  const between = high / low > usefulRangeMax ? "" : `: between ${range}`;
+  return `The bench cannot tell ${b} from ${a}${basis}${between}.`;
 }
 
 /** @returns The rate or the median latency over time. */

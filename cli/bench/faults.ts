@@ -115,9 +115,8 @@ export class Faults {
   }
 
   #formatUndoCommand(action: keyof typeof remedies, node: number): string {
-    return `${getProgramName()} ensemble ${remedies[action]} ${node} --data-dir ${
-      quoteForShell(this.#dataDir!)
-    }`;
+    const dataDir = quoteForShell(this.#dataDir!);
+    return `${getProgramName()} ensemble ${remedies[action]} ${node} --data-dir ${dataDir}`;
   }
 
   /**

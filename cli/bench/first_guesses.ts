@@ -56,9 +56,8 @@ export class CommandWithHints extends Command {
       /\.[a-z]+$|^[^:.]+$/i.test(word)
     );
     if (at >= 0) {
-      return `${words[at - 1]} prints to standard output. Use: ${line(words.toSpliced(at, 1))} > ${
-        quoteForShell(words[at])
-      }`;
+      const file = quoteForShell(words[at]);
+      return `${words[at - 1]} prints to standard output. Use: ${line(words.toSpliced(at, 1))} > ${file}`;
     }
     if (this.name() === "compare") return undefined;
     if (saved !== undefined) {

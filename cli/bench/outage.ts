@@ -69,9 +69,8 @@ export function adviseOnRareWrites(
   rounds: readonly OutageFigures[],
   { mix, rate }: { readonly mix: Readonly<Record<string, number>>; readonly rate: number | null },
 ): string {
-  const problem = `${
-    rounds[0].writesStoppedMs === undefined ? "Reads" : "Writes"
-  } were too rare for an exact figure`;
+  const kind = rounds[0].writesStoppedMs === undefined ? "Reads" : "Writes";
+  const problem = `${kind} were too rare for an exact figure`;
   if (rate === null) return `${problem}: give them a larger share of --mix.`;
   const writes = sumOf(
     Object.entries(mix).map(([operation, weight]) => causesFsyncs(operation) ? weight : 0),

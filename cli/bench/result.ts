@@ -161,18 +161,16 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   if (refusals.length > 0) {
     const count = sumOf(refusals.map((name) => all.errors[name]));
     remarks.push(
-      `The servers refused ${formatCount(count, "request")} (${
-        refusals.join(", ")
-      }). Rates and latencies leave those out.`,
+      `The servers refused ${formatCount(count, "request")} (${refusals.join(", ")}). ` +
+        "Rates and latencies leave those out.",
     );
   }
   const reached = outcome.computeRate(all);
   if (rate !== null && outcome.measuredMs > 0 && reached < keptShare * rate) {
     const hint = all.errors.NOTSENT === undefined || ms >= remarkableMs
       ? ""
-      : ` Each connection was limited to ${
-        formatInteger(inFlight)
-      } in flight: a higher --in-flight may raise the rate.`;
+      : ` Each connection was limited to ${formatInteger(inFlight)} in flight: ` +
+        "a higher --in-flight may raise the rate.";
     remarks.push(
       `The load asked for ${formatInteger(rate)}/s, and ${formatInteger(reached)}/s succeeded.${hint}`,
     );

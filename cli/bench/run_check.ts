@@ -38,9 +38,8 @@ export function runCheck(
     buildFormats(report, presentation) {
       const [{ hosts }] = report.clusters;
       const result = report.results.at(0);
-      const head = `${hosts}: get=10,set=1; ${rate}/s over ${connections} connections; ${
-        describeLength(report)
-      }`;
+      const length = describeLength(report);
+      const head = `${hosts}: get=10,set=1; ${rate}/s over ${connections} connections; ${length}`;
       return {
         json: {
           cluster: hosts,

@@ -129,11 +129,8 @@ export function readSavedRun(file: string): SavedRun {
   const { data = check.safeParse(json).data, error } = run.safeParse(json);
   if (data === undefined) {
     const [{ path }] = error!.issues;
-    throw refuse(
-      `it is not a report of zoon bench --json (${
-        path.join(".") || "the top-level object"
-      } is missing or wrong)`,
-    );
+    const field = path.join(".") || "the top-level object";
+    throw refuse(`it is not a report of zoon bench --json (${field} is missing or wrong)`);
   }
   if (data.series !== undefined) {
     throw refuse(`it has several loads, which differ in ${data.series.flag}. Save one of them`);

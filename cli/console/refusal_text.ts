@@ -40,9 +40,8 @@ export async function describeRefusalForPage(
   }
   if (code === ErrorCode.noAuth) {
     const way = user === null ? "start the console with --auth digest:user:password" : "log in as that user";
-    return `No permission to ${
-      describeForbiddenAction(op, path)
-    }. If another user has that permission, ${way}.`;
+    const action = describeForbiddenAction(op, path);
+    return `No permission to ${action}. If another user has that permission, ${way}.`;
   }
   if (code === ErrorCode.noNode && op === "create") {
     return `Cannot create ${path}: its parent ${parentPath(path)} does not exist.`;

@@ -149,9 +149,8 @@ function explainListenError(error: unknown, port: number): string {
   const { code, message } = error as NodeJS.ErrnoException;
   switch (code) {
     case "EADDRINUSE":
-      return `${
-        describePortOwner(findPortOwner(port))
-      } uses it; choose another with --port, or leave it out for a free one`;
+      return `${describePortOwner(findPortOwner(port))} uses it; ` +
+        "choose another with --port, or leave it out for a free one";
     case "EACCES":
       return "ports below 1024 need privileges";
     case "EADDRNOTAVAIL":

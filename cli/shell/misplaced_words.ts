@@ -72,9 +72,8 @@ function findDataReadAsFlag(command: ShellCommand, words: readonly string[]): st
   try {
     const { call } = parseCall(command, words.slice(1).map((word) => new Word(word)));
     if (call.operands.length > 1 || findFlag(command, last)?.value !== undefined) return null;
-    return `${last} is read as a flag, so ${
-      call.text(0)
-    } gets no data. Data that begins with - comes after --`;
+    const path = call.text(0);
+    return `${last} is read as a flag, so ${path} gets no data. Data that begins with - comes after --`;
   } catch {
     // Ignore the parse error: it is reported when the command runs.
     return null;

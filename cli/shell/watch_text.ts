@@ -21,9 +21,8 @@ const keeperStates: Readonly<Record<ClientState, string>> = {
  * @see Apache's ZooKeeperMain.MyWatcher, WatchedEvent.toString of 3.9
  */
 export function formatWatchEvent({ type, path, state, zxid }: WatchEvent): string {
-  return `\nWATCHER::\n\nWatchedEvent state:${keeperStates[state]} type:${type} path:${
-    showText(path)
-  } zxid: ${zxid}\n`;
+  return `\nWATCHER::\n\nWatchedEvent state:${keeperStates[state]} type:${type} ` +
+    `path:${showText(path)} zxid: ${zxid}\n`;
 }
 
 /** Formats a watch event for a person: one line, with the local time at which it came. */
@@ -34,9 +33,8 @@ export function formatTimedWatchEvent({ type, path }: WatchEvent, now: Date, pai
 
 /** @returns What a single command prints after it has set a watch. */
 export function formatWatchEndNotice(path: string): string {
-  return `The watch on ${path} ends with this command; to wait for changes: zoon watch ${
-    quoteForShell(path)
-  }`;
+  return `The watch on ${path} ends with this command; ` +
+    `to wait for changes: zoon watch ${quoteForShell(path)}`;
 }
 
 /** A watch event for `--json`. It may appear between the results of two commands. */

@@ -109,11 +109,10 @@ if (import.meta.main) {
     options: { help: { type: "boolean", short: "h", default: false } },
   });
   if (values.help) {
+    const names = Object.keys(architectures).join(" and ");
     console.log(`Usage: npm run build:deb
 
-Makes dist/zoon_${manifest.version}_<architecture>.deb for ${
-      Object.keys(architectures).join(" and ")
-    }. Needs dpkg-deb.`);
+Makes dist/zoon_${manifest.version}_<architecture>.deb for ${names}. Needs dpkg-deb.`);
     process.exit(0);
   }
   try {

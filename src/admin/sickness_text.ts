@@ -31,9 +31,8 @@ export function describeSickness(sickness: SicknessStatus): string {
   const { cause, reason } = sickness;
   if (cause === "standstill") return reason;
   if (cause === "port") return `it cannot lead: ${reason}`;
-  return `its disk is ${
-    hasFallenBehind(sickness) ? "slow, and lacks txns that the others have" : "slow"
-  }: ${reason}`;
+  const condition = hasFallenBehind(sickness) ? "slow, and lacks txns that the others have" : "slow";
+  return `its disk is ${condition}: ${reason}`;
 }
 
 /**

@@ -81,9 +81,8 @@ export function findOptionsProblem(
     const meant = meaning?.(name, (options as Record<string, unknown>)[name]) ??
       (Object.hasOwn(foreign, name) ? foreign[name] : findClosestWord(name, known));
     if (meant !== null) return `there is no option "${name}": write ${meant}`;
-    const warning = `The option "${name}" is unknown and ignored; known options: ${
-      known.join(", ") || "none"
-    }`;
+    const names = known.join(", ") || "none";
+    const warning = `The option "${name}" is unknown and ignored; known options: ${names}`;
     if (!warnings.has(warning)) warn(warning);
     warnings.add(warning);
   }

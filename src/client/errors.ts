@@ -216,9 +216,8 @@ export class MultiError extends ZkError {
   ) {
     const code = codes[index];
     const place = `operation ${index + 1} of ${codes.length} (${failed.op})`;
-    const reason = `nothing was applied, because ${place} failed: ${
-      failed.reason ?? explainCode(code, failed.op)
-    }`;
+    const cause = failed.reason ?? explainCode(code, failed.op);
+    const reason = `nothing was applied, because ${place} failed: ${cause}`;
     super(code, { op: "multi", path: failed.path, reason, cause: createZkError(code, failed) });
     this.index = index;
     this.codes = codes;

@@ -77,10 +77,8 @@ export class SaslLogin {
       const code = reader.int();
       if (code !== ErrorCode.ok) {
         return this.#host.onLoginRefused(
-          `refused the login (${exchange.description}; ${
-            errorName(code)
-          }): check the user name and password; ` +
-            "the server's log says why",
+          `refused the login (${exchange.description}; ${errorName(code)}): ` +
+            "check the user name and password; the server's log says why",
         );
       }
       token = reader.buffer()?.slice() ?? null;

@@ -363,9 +363,8 @@ export class SessionLink implements SessionEffects {
           (address) =>
             onServing((silenceMs) => {
               this.#addresses.prefer(server.host, address);
-              const reason = `${formatCandidate(own)} has not answered for ${
-                Math.round(silenceMs)
-              } ms, but another server is answering`;
+              const reason = `${formatCandidate(own)} has not answered for ${Math.round(silenceMs)} ms, ` +
+                "but another server is answering";
               this.drive((machine, nowMs) => machine.moveToProbed(reason, nowMs));
             }),
         );

@@ -31,9 +31,8 @@ export function findMistake(
   if (!isPath) return undefined;
   if (/^~(?:\/|$)/.test(value)) return "must be a full path: ~ is not expanded in this file";
   if (lostBackslash.test(raw)) {
-    return `must be written with slashes, as a backslash is an escape in this file: ${
-      raw.replace(/\\+/g, "/")
-    }`;
+    const withSlashes = raw.replace(/\\+/g, "/");
+    return `must be written with slashes, as a backslash is an escape in this file: ${withSlashes}`;
   }
   if (isWindows === false && /^[A-Za-z]:[\\/]/.test(value)) {
     return "is a Windows path, but this system is not Windows";

@@ -297,10 +297,10 @@ export class LearnerProtocol {
 
   #leaveDiverged(): void {
     const { committed, zxid } = this.#options.data!;
+    const last = zxidToHex(Math.max(committed, zxid));
     this.#leave(
-      `its history does not contain this server's data, which goes up to txn 0x${
-        zxidToHex(Math.max(committed, zxid))
-      }. The files here are kept`,
+      `its history does not contain this server's data, which goes up to txn 0x${last}. ` +
+        "The files here are kept",
       "other history",
     );
   }
@@ -346,9 +346,8 @@ export class LearnerProtocol {
   #truncate(zxid: Zxid): void {
     this.#sync.truncate(zxid, this.#leader, (isCut) => {
       if (!isCut) {
-        const reason = `it ordered this server to truncate the log to 0x${
-          zxidToHex(zxid)
-        }, which is not on this disk`;
+        const reason = `it ordered this server to truncate the log to 0x${zxidToHex(zxid)}, ` +
+          "which is not on this disk";
         return this.#leave(reason, "needs snapshot");
       }
       this.#lastProposed = zxid;

@@ -50,12 +50,11 @@ export async function findBun(
   if (found !== undefined) return found;
   const [npm, ...npmWords] = npmCommand();
   if (readVersion(npm, npmWords) === undefined) {
+    const [major] = version.split(".");
     throw new Error(
-      `Zoon's servers need Bun ${version} or a later ${
-        version.split(".")[0]
-      }.x, and npm is not available to fetch ` +
-        "it. Put bun (https://bun.sh) or npm in the PATH. For zoon/testing, the zoon executable of this " +
-        "release works, too.",
+      `Zoon's servers need Bun ${version} or a later ${major}.x, and npm is not available to fetch it. ` +
+        "Put bun (https://bun.sh) or npm in the PATH. " +
+        "For zoon/testing, the zoon executable of this release works, too.",
     );
   }
   notice(`Fetching Bun ${version}, which runs Zoon's servers, into ${home}. This happens once.`);

@@ -64,9 +64,8 @@ export function createLogger(
 
 /** Tabs between the fields, for tools that read the log of Apache's Slf4jAuditLogger. */
 function formatAuditLine(fields: Readonly<Record<string, string>>): string {
-  return `audit: ${
-    Object.entries(fields).map(([key, value]) => `${key}=${escapeControlCharacters(value)}`).join("\t")
-  }`;
+  const pairs = Object.entries(fields).map(([key, value]) => `${key}=${escapeControlCharacters(value)}`);
+  return `audit: ${pairs.join("\t")}`;
 }
 
 const levelColors: Readonly<Record<LogLevel, string>> = {

@@ -184,8 +184,7 @@ export function findPlaintextMembers({ servers }: Membership): EnsembleMember[] 
 
 /** @returns The warning about a member that {@link findPlaintextMembers} found. */
 export function formatPlaintextPortWarning({ id, client }: EnsembleMember): string {
-  return `server.${id} opens port ${
-    client!.port
-  } for clients without TLS, but other members have no such port. ` +
+  return `server.${id} opens port ${client!.port} for clients without TLS, ` +
+    "but other members have no such port. " +
     'If that is not intended, end its line with ";;" followed by its TLS port';
 }

@@ -70,9 +70,8 @@ export function reconfigure(
     };
   }
   if (request.fromVersion !== -1 && request.fromVersion !== lastSeen.version) {
-    const reason = `the request expects version ${
-      formatVersion(request.fromVersion)
-    }, but the current version is ${formatVersion(lastSeen.version)}`;
+    const reason = `the request expects version ${formatVersion(request.fromVersion)}, ` +
+      `but the current version is ${formatVersion(lastSeen.version)}`;
     return { refused: "other version", reason };
   }
   const next = request.newMembers === null
@@ -84,9 +83,8 @@ export function reconfigure(
 
   const synced = new Set(votersOf(next).map(({ id }) => id).filter((id) => state.isSynced(id)));
   if (!makeQuorum(next).contains(synced)) {
-    const reason = `too few voters of the new membership are connected and up to date: ${
-      [...synced].join(", ") || "none"
-    }`;
+    const ids = [...synced].join(", ") || "none";
+    const reason = `too few voters of the new membership are connected and up to date: ${ids}`;
     return { refused: "no quorum", reason };
   }
   return next;

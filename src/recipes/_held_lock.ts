@@ -104,9 +104,8 @@ export class Holding implements Lock, SessionLeaseHost {
 export function checkHoldOptions({ zk }: RecipeSession, path: string, { graceMs = 0 }: HoldOptions): void {
   const graceMsMax = zk.sessionTimeoutMs * restShare;
   if (graceMs >= 0 && graceMs <= graceMsMax) return;
-  const reason = `graceMs must be 0 to ${
-    Math.floor(graceMsMax)
-  }, a fifth of the session timeout, not ${graceMs}`;
+  const reason = `graceMs must be 0 to ${Math.floor(graceMsMax)}, ` +
+    `a fifth of the session timeout, not ${graceMs}`;
   throw makeBadArgumentsError("lock", path, reason);
 }
 

@@ -88,9 +88,8 @@ export class Queue extends Recipe {
     throwIfProblem("put", this.path, findOptionsProblem(options, putOptionNames));
     const { priority = 100 } = options;
     if (!Number.isInteger(priority) || priority < 0 || priority > priorityMax) {
-      const reason = `a priority must be a whole number from 0 to ${priorityMax}, not ${
-        describeValue(priority)
-      }`;
+      const given = describeValue(priority);
+      const reason = `a priority must be a whole number from 0 to ${priorityMax}, not ${given}`;
       throw makeBadArgumentsError("put", this.path, reason);
     }
     const path = childPath(this.#entries, `entry-${String(priority).padStart(3, "0")}-`);

@@ -202,9 +202,8 @@ export class PeerLogins implements Network {
         if (hosts.some((each) => each.toLowerCase() === host)) {
           return { kind: "done", token: new Uint8Array(0) };
         }
-        const reason = `principal ${step.principal} does not match the host of any server.N line (${
-          hosts.join(", ")
-        })`;
+        const listed = hosts.join(", ");
+        const reason = `principal ${step.principal} does not match the host of any server.N line (${listed})`;
         return { kind: "refused", reason };
       },
     };

@@ -143,9 +143,8 @@ export class Admission {
     const { config: { limits: { frameBytesMax } }, metrics } = this.#options;
     const protocol = client.sessionId === 0n ? detectForeignProtocol(length) : undefined;
     if (protocol !== undefined) {
-      const text = `Client disconnected: ${
-        logTexts.foreignProtocol(protocol)
-      } for ZooKeeper clients without TLS`;
+      const mistake = logTexts.foreignProtocol(protocol);
+      const text = `Client disconnected: ${mistake} for ZooKeeper clients without TLS`;
       return this.#warn(text, client);
     }
     if (length > frameBytesMax) metrics.largeRequestsRejected.add(1);

@@ -165,9 +165,8 @@ export class ConnectionRequests {
     if (code === OpCode.multiRead && body !== null) return this.#onLongRead(xid, body);
     this.#connection.onTooLarge(
       code === OpCode.multiRead
-        ? `a read of ${length} bytes; the limit is ${limits.longReadBytesMax} per read, and the total limit is ${
-          this.#host.memory.bytesMaxOf("longReads")
-        }`
+        ? `a read of ${length} bytes; the limit is ${limits.longReadBytesMax} per read, ` +
+          `and the total limit is ${this.#host.memory.bytesMaxOf("longReads")}`
         : `it has ${length} bytes, and jute.maxbuffer is ${this.#host.frameBytesMax}`,
     );
     // ClickHouse expects the error of a multi in the per-operation results.

@@ -24,9 +24,8 @@ export class CorruptLogError extends Error {
   readonly remedy: string;
 
   constructor(what: string, where: Place, remedy: string) {
-    const whatAndWhere = `${what} in ${where.file} at byte ${where.offset}${
-      where.behind ? `. ${where.behind}` : ""
-    }`;
+    const behind = where.behind ? `. ${where.behind}` : "";
+    const whatAndWhere = `${what} in ${where.file} at byte ${where.offset}${behind}`;
     super(`${whatAndWhere}: ${remedy}`);
     this.what = whatAndWhere;
     this.file = where.file;

@@ -101,9 +101,8 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
     if (!isAlone) return events ? `${prefix}a hand-over caused ${events} watch events.` : [];
     const rate = `${value} ${pluralizeOperations(Object.keys(parameters.mix))} per second${range}`;
     const latency = `the 99th percentile is ${formatMilliseconds(all.p99Ms)} ms`;
-    return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${
-      formatCount(all.failed, "error")
-    }.`;
+    const errors = formatCount(all.failed, "error");
+    return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${errors}.`;
   });
 }
 

@@ -71,9 +71,8 @@ function findSlowDisk(
   const remedy = sides[0].parameters.ensemble ? "add --set forceSync=no" : "set forceSync=no on test servers";
   return {
     claim: `The disk limited the ${writes}`,
-    evidence: `fsyncs took ${formatMilliseconds(fsyncMs)} ms, and ${writes} ${
-      formatMilliseconds(writeMs)
-    } ms`,
+    evidence: `fsyncs took ${formatMilliseconds(fsyncMs)} ms, ` +
+      `and ${writes} ${formatMilliseconds(writeMs)} ms`,
     advice: isTopic ? "" : `To measure without fsyncs, ${remedy}.`,
   };
 }

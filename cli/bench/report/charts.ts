@@ -204,9 +204,8 @@ export function renderChart({ title, x, y, lines, marks = [], conditions = [], h
       else pieces.at(-1)!.push({ atMs: across.place(one), value: up.place(other) });
       if (other === null || !hasDots) continue;
       const hint = text(`${name} at ${x.text(one)}: ${y.text(other)}`);
-      const cross = `<path class="missed" d="M${left(one) - 4} ${
-        top(other) - 4
-      }l8 8m0 -8l-8 8"><title>${hint}</title></path>`;
+      const corner = `${left(one) - 4} ${top(other) - 4}`;
+      const cross = `<path class="missed" d="M${corner}l8 8m0 -8l-8 8"><title>${hint}</title></path>`;
       parts.push(
         isMissed
           ? cross

@@ -57,9 +57,8 @@ export function describeFaults(
     const outage = hasRounds || events.length > 1 ? ` ${describeOutage([findWorstOutage([event])])}` : "";
     return { text: describeFaultEvent(event, durationMs!) + outage };
   });
-  const lost = `Clients lost ${formatCount(lostConnections, "connection")} and ${
-    formatCount(lostSessions, "session")
-  }.`;
+  const lost = `Clients lost ${formatCount(lostConnections, "connection")} ` +
+    `and ${formatCount(lostSessions, "session")}.`;
   const unknown = writes.unknown === 0
     ? ""
     : ` The outcome of ${formatCount(writes.unknown, "write")} is unknown.`;
@@ -82,9 +81,8 @@ function describeFaultEvent(
   durationMs: number,
 ): string {
   if (action === "run") {
-    return `The command of ${fault} began at ${formatSeconds(atMs)}${
-      endedAtMs === null ? ", and is still running" : ""
-    }.`;
+    const stillRunning = endedAtMs === null ? ", and is still running" : "";
+    return `The command of ${fault} began at ${formatSeconds(atMs)}${stillRunning}.`;
   }
   const when = endedAtMs! < durationMs ? `at ${formatSeconds(endedAtMs!)}` : "after the measurement";
   const hit = `Node ${node}${roles[state!] ?? ""} was ${pastTense[action]} at ${formatSeconds(atMs)}`;

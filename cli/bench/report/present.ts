@@ -69,12 +69,9 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
   ];
   const connections = Math.max(...[first, ...others].map(({ parameters }) => parameters.connections));
   const length = describeLength(first, figure) + (others.length > 0 ? " each, in turns" : "");
+  const load = describeLoad([first, ...others], figure, list);
   return {
-    head: [
-      `${servers === 0 ? hosts : ensemble.join(", ")}: ${
-        describeLoad([first, ...others], figure, list)
-      }; ${length}`,
-    ],
+    head: [`${servers === 0 ? hosts : ensemble.join(", ")}: ${load}; ${length}`],
     facts: [
       ...report.clusters.length === 1 ? describeServers(report, "server", connections) : [],
       ...describeLogGrowth(report),

@@ -84,15 +84,13 @@ export function describeLength(
   const planned = ops === null ? `${Number((durationMs! / 1000).toFixed(2))} s` : formatCount(ops, "request");
   const whole = results.filter((result) => !result.stopped).length;
   if (figure === "highestRate") {
-    return `${stopped ? "stopped after " : ""}${
-      formatCount(whole, "search", "searches")
-    } in steps of ${planned}`;
+    const searches = formatCount(whole, "search", "searches");
+    return `${stopped ? "stopped after " : ""}${searches} in steps of ${planned}`;
   }
   const rounds = `${formatCount(whole, "round")} of ${planned}`;
   if (!stopped) return whole > 1 ? rounds : planned;
-  return `stopped after ${
-    whole > 0 ? rounds : `${formatSeconds(results[0]?.measuredMs ?? 0)} of ${planned}`
-  }`;
+  const measured = whole > 0 ? rounds : `${formatSeconds(results[0]?.measuredMs ?? 0)} of ${planned}`;
+  return `stopped after ${measured}`;
 }
 
 /** @param connections The most that any variant had. If there are more servers, the last ones get none. */
@@ -171,8 +169,7 @@ export function collectRemarks(runs: readonly { name: string; result: SavedResul
     if (runs.length === 1 || (more.length === runs.length - 1 && text.startsWith(machineSaturated))) {
       return text;
     }
-    return `${name}${
-      more.length > 0 ? ` (similar in ${formatCount(more.length, "other run")})` : ""
-    }: ${text}`;
+    const similar = more.length > 0 ? ` (similar in ${formatCount(more.length, "other run")})` : "";
+    return `${name}${similar}: ${text}`;
   });
 }

@@ -26,9 +26,8 @@ export function ZnodeFacts({ details }: { readonly details: ZnodeDetails }) {
     ["Created", <Time key="created" atMs={stat.ctime} zxid={stat.czxid} />],
     [
       "Versions",
-      `data ${formatInteger(stat.version)}, children ${formatInteger(stat.cversion)}, ACL ${
-        formatInteger(stat.aversion)
-      }`,
+      `data ${formatInteger(stat.version)}, children ${formatInteger(stat.cversion)}, ` +
+      `ACL ${formatInteger(stat.aversion)}`,
     ],
     [
       "Children",

@@ -47,9 +47,8 @@ export async function runAt(
     throw wrongUsage(
       start === 0
         ? `the time or zxid comes first: zoon at "2h ago" ${words.join(" ")}`
-        : `the command is missing; follow the time with one of ${
-          commands.map(({ name }) => name).join(", ")
-        }`,
+        : "the command is missing; " +
+          `follow the time with one of ${commands.map(({ name }) => name).join(", ")}`,
     );
   }
   // The shell command's flags may also come before its name.

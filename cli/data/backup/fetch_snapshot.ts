@@ -113,9 +113,8 @@ async function requestSnapshot(
       ...(tls === undefined ? {} : { tls: toBunTlsOptions(tls, url.hostname) }),
     });
   } catch (error) {
-    return `${
-      explainFetchError(error)
-    }. Use the server's HTTP port (admin.serverPort), which requires admin.enableServer=true`;
+    return `${explainFetchError(error)}. ` +
+      "Use the server's HTTP port (admin.serverPort), which requires admin.enableServer=true";
   }
   const isFile = response.headers.get("content-type")?.startsWith("application/octet-stream") === true;
   return response.ok && isFile ? response : explainRefusal(response.status, await response.text());

@@ -57,9 +57,8 @@ export async function loadServer(source: string, mustServe: boolean): Promise<Lo
     if (recordTreeDigest(tree)) return { tree, cursor };
   }
   throw failure(
-    `The txn log in ${storage.dirs.logs} ends before the newest snapshot was complete. ${
-      adviseOnDataLogDir(source)
-    }`,
+    `The txn log in ${storage.dirs.logs} ends before the newest snapshot was complete. ` +
+      adviseOnDataLogDir(source),
   );
 }
 
@@ -68,10 +67,9 @@ function requireData(source: string, storage: ServerStorage): void {
   const { dirs } = storage;
   const snapshots = nodeDisk.exists(dirs.snapshots) ? listByZxid(nodeDisk, dirs.snapshots, "snapshot") : [];
   if (snapshots.length === 0) {
+    const hint = formatNearbyDataHint(storage.config);
     throw wrongUsage(
-      `There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg${
-        formatNearbyDataHint(storage.config)
-      }`,
+      `There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg${hint}`,
     );
   }
   requireLog(source, storage);

@@ -43,10 +43,8 @@ export async function restoreBackup(
   const occupied = targets.find(({ old }) => old.files.length > 0);
   if (occupied !== undefined && !moveOld) {
     throw failure(
-      `${getDataDirectory(occupied)} already has data, such as ${
-        occupied.old.files.at(-1)
-      }. Add --move-old to move the files ` +
-        "to a directory beside it",
+      `${getDataDirectory(occupied)} already has data, such as ${occupied.old.files.at(-1)}. ` +
+        "Add --move-old to move the files to a directory beside it",
     );
   }
   await refuseIfRunning(

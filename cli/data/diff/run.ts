@@ -23,13 +23,10 @@ export async function runDiff(
   const output = new LineOutput();
   let count = 0;
   for (const found of await findDifferences(before, after, path, flags)) {
-    output.print(
-      `${
-        flags.json
-          ? JSON.stringify(differenceToJson(found))
-          : formatDifference(found, flags.showData === true)
-      }\n`,
-    );
+    const line = flags.json
+      ? JSON.stringify(differenceToJson(found))
+      : formatDifference(found, flags.showData === true);
+    output.print(`${line}\n`);
     count++;
   }
   output.end();

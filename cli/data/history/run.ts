@@ -73,9 +73,8 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
 function formatChange(change: ZnodeChange): string {
   const { zxid, session } = describeOrigin(change);
   const { kind, path, header: { timeMs } } = change;
-  return `${showTime(timeMs)}  ${zxid.padEnd(11)}  ${session}  ${kind.padEnd(7)} ${showText(path)}${
-    formatDetail(change)
-  }`;
+  const detail = formatDetail(change);
+  return `${showTime(timeMs)}  ${zxid.padEnd(11)}  ${session}  ${kind.padEnd(7)} ${showText(path)}${detail}`;
 }
 
 function describeOrigin({ header }: ZnodeChange) {

@@ -43,9 +43,8 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   const tree = loadData(storage.config);
   if ("problem" in tree) {
     throw failure(
-      `${tree.problem}. To promote the data that can still be read, first run: zoon backup repair ${
-        quoteForShell(directory)
-      }`,
+      `${tree.problem}. To promote the data that can still be read, first run: ` +
+        `zoon backup repair ${quoteForShell(directory)}`,
     );
   }
   if (tree.lastProcessedZxid === 0) {

@@ -37,10 +37,10 @@ export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
     renameSync(next, path);
     return old;
   } catch (error) {
+    const cause = (error as NodeJS.ErrnoException).code ?? String(error);
     throw failure(
-      `the data of server ${member.id} is ready, but ${zooCfg} cannot be written (${
-        (error as NodeJS.ErrnoException).code ?? String(error)
-      }). Remove its server.N, group.N, weight.N and dynamicConfigFile lines yourself, and add:\n` +
+      `the data of server ${member.id} is ready, but ${zooCfg} cannot be written (${cause}). ` +
+        "Remove its server.N, group.N, weight.N and dynamicConfigFile lines yourself, and add:\n" +
         formatOnlyMemberLines(member).join("\n"),
     );
   }

@@ -123,10 +123,8 @@ function refuseIfQuorumSurvives(membership: Membership, sources: readonly Source
   const whole = sources.filter(({ survivor }) => survivor.data.state === "whole").map(({ id }) => id ?? -1);
   if (!makeQuorum(membership).contains(new Set(whole))) return;
   throw failure(
-    `${formatServerIds(whole)} are a quorum of the ${
-      votersOf(membership).length
-    } voters, and their data is intact: start ` +
-      "them, and nothing is lost",
+    `${formatServerIds(whole)} are a quorum of the ${votersOf(membership).length} voters, ` +
+      "and their data is intact: start them, and nothing is lost",
   );
 }
 

@@ -77,9 +77,8 @@ export function formatRecoveryPlan(
       ) => `- ${line}.`);
     })),
     ...newer.map(({ storage }) =>
-      `- ${
-        getDataDirectory(storage)
-      } has newer txns, but is damaged. To keep them, repair it first: zoon backup repair`
+      `- ${getDataDirectory(storage)} has newer txns, but is damaged. ` +
+      "To keep them, repair it first: zoon backup repair"
     ),
     ...(damages.length === 0 ? [] : [
       "- The damaged data is lost, too. If a server with intact data survives, use that one instead.",
@@ -108,10 +107,8 @@ export function formatNextSteps(
 }
 
 function formatOldDataWarning(gone: readonly ServerId[]): string {
-  return `Never start ${
-    formatServerIds(gone).toLowerCase()
-  } again with old data: clients could then be served both old and new data. ` +
-    "Empty the data directories first.";
+  return `Never start ${formatServerIds(gone).toLowerCase()} again with old data: ` +
+    "clients could then be served both old and new data. Empty the data directories first.";
 }
 
 /** @returns For example `Servers 2 and 3`. */

@@ -32,9 +32,8 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   }
   if (isJsonFile(file)) {
     throw failure(
-      `${file} is not a backup. To import an export: zoon shell import -f ${quoteForShell(to ?? path)} ${
-        quoteForShell(file)
-      }`,
+      `${file} is not a backup. ` +
+        `To import an export: zoon shell import -f ${quoteForShell(to ?? path)} ${quoteForShell(file)}`,
     );
   }
   const servers = await resolveServers(flags);

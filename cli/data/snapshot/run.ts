@@ -111,11 +111,8 @@ class SnapshotPrinter {
       bytes += Math.max(store.dataLengthOf(each), 0);
     }
     const indent = "-- ".repeat(level).trimEnd();
-    this.#print(
-      `${indent} ${
-        showText(store.pathOf(ref))
-      }\n${indent}   children: ${count}\n${indent}   data: ${bytes}\n`,
-    );
+    const path = showText(store.pathOf(ref));
+    this.#print(`${indent} ${path}\n${indent}   children: ${count}\n${indent}   data: ${bytes}\n`);
     for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
       this.#printSizes(child, level + 1, depth);
     }
@@ -128,12 +125,10 @@ class SnapshotPrinter {
       : `dataLength = ${Math.max(store.dataLengthOf(ref), 0)}`;
     this.#print(
       `----\n${showText(store.pathOf(ref))}\n` +
-        `  cZxid = ${formatPaddedHex(BigInt(store.czxidOf(ref)))}\n  ctime = ${
-          formatLikeJavaDate(store.ctimeMsOf(ref))
-        }\n` +
-        `  mZxid = ${formatPaddedHex(BigInt(store.mzxidOf(ref)))}\n  mtime = ${
-          formatLikeJavaDate(store.mtimeMsOf(ref))
-        }\n` +
+        `  cZxid = ${formatPaddedHex(BigInt(store.czxidOf(ref)))}\n` +
+        `  ctime = ${formatLikeJavaDate(store.ctimeMsOf(ref))}\n` +
+        `  mZxid = ${formatPaddedHex(BigInt(store.mzxidOf(ref)))}\n` +
+        `  mtime = ${formatLikeJavaDate(store.mtimeMsOf(ref))}\n` +
         `  pZxid = ${formatPaddedHex(BigInt(store.pzxidOf(ref)))}\n  cversion = ${store.cversionOf(ref)}\n` +
         `  dataVersion = ${store.versionOf(ref)}\n  aclVersion = ${store.aversionOf(ref)}\n` +
         `  ephemeralOwner = ${formatPaddedHex(store.ownerOf(ref))}\n  ${data}\n`,

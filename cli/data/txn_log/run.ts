@@ -104,9 +104,8 @@ function recover(
   writeOut(`Recovery file ${copy.path} has been written with ${fixed} fixed CRC error(s)\n`);
   if (damages.length > 0) {
     writeErr(
-      `${
-        damages.map((damage) => `Left out: ${damage}\n`).join("")
-      }A server does not start with a log that lacks txns. ` +
+      damages.map((damage) => `Left out: ${damage}\n`).join("") +
+        "A server does not start with a log that lacks txns. " +
         `Instead, ${adviseOnDamage(findStorage(dirname(resolve(path))))}\n`,
     );
   }

@@ -15,12 +15,10 @@ const times = new Intl.DateTimeFormat("en-US", { dateStyle: "short", timeStyle: 
  */
 export function formatTxnLine(header: TxnHeader, txn: TxnBody): string {
   const { timeMs, clientId, cxid, zxid, type } = header;
-  const ids = `session ${sessionIdToHex(clientId)} cxid 0x${(cxid >>> 0).toString(16)} zxid 0x${
-    zxidToHex(zxid)
-  }`;
-  return `${times.format(timeMs).replaceAll("\u202f", " ")} ${ids} ${formatTxnType(type)} ${
-    formatTxnBody(txn)
-  }`;
+  const cxidHex = (cxid >>> 0).toString(16);
+  const ids = `session ${sessionIdToHex(clientId)} cxid 0x${cxidHex} zxid 0x${zxidToHex(zxid)}`;
+  const time = times.format(timeMs).replaceAll("\u202f", " ");
+  return `${time} ${ids} ${formatTxnType(type)} ${formatTxnBody(txn)}`;
 }
 
 function formatTxnType(type: number): string {
@@ -59,10 +57,10 @@ function formatFieldValue(
   if (value === null) return isRecord ? "v{}" : "";
   if (value instanceof Uint8Array) return showData(value);
   if (!isRecord) return formatAclEntries(value as readonly Acl[]);
-  return `v{${
-    value.map((each) => isAcl(each) ? `s{${formatAclFields(each)}}` : formatJuteString(each as string | null))
-      .join(",")
-  }}`;
+  const items = value.map((each) =>
+    isAcl(each) ? `s{${formatAclFields(each)}}` : formatJuteString(each as string | null)
+  );
+  return `v{${items.join(",")}}`;
 }
 
 function isAcl(value: unknown): value is Acl {

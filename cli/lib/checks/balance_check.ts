@@ -21,12 +21,13 @@ export function checkBalance(servers: readonly ServerEvidence[]): Finding[] {
     100,
     Math.round(100 * (1 - fewest / mean) * (voters.length - 1) / voters.length),
   );
+  const busiest = voters.filter(({ count }) => count > mean).map(({ server }) => server).join(" and ");
   return [{
     severity: "note",
     where: voters.map(({ server }) => server).join(", "),
     seen: `clients are spread unevenly: ${counts.join(", ")}`,
-    advice: `unless that is intended, run this for the AdminServer of ${
-      voters.filter(({ count }) => count > mean).map(({ server }) => server).join(" and ")
-    }: curl -H "Authorization: digest super:PASSWORD" -d '{"percentage": ${percentage}}' http://HOST:8080/commands/shed_connections`,
+    advice: `unless that is intended, run this for the AdminServer of ${busiest}: ` +
+      `curl -H "Authorization: digest super:PASSWORD" -d '{"percentage": ${percentage}}' ` +
+      "http://HOST:8080/commands/shed_connections",
   }];
 }

@@ -26,9 +26,8 @@ function findFrequentRejoins({ server, figures }: ServerEvidence): Finding[] {
   return !isFrequent ? [] : [{
     severity: "warning",
     where: server,
-    seen: `it often loses its leader: it has looked for one ${count} times ${
-      recent === undefined ? "since its start" : "in the last five minutes"
-    }`,
+    seen: `it often loses its leader: it has looked for one ${count} times ` +
+      (recent === undefined ? "since its start" : "in the last five minutes"),
     advice: "its log and the leader's say why each connection ended. Look for pauses of its machine, " +
       "a slow or full disk, and dropped packets",
   }];

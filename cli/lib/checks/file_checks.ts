@@ -166,11 +166,10 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   const snapshots = countFiles(storage.dataDir, "snapshot");
   const logs = countFiles(storage.dataLogDir, "log");
   if (storage.purge === undefined) {
+    const size = formatBytes(snapshots.bytes + logs.bytes);
     add(
       "warning",
-      `old files are never removed: ${snapshots.count} snapshots and ${logs.count} logs take ${
-        formatBytes(snapshots.bytes + logs.bytes)
-      }`,
+      `old files are never removed: ${snapshots.count} snapshots and ${logs.count} logs take ${size}`,
       "autopurge.purgeInterval=1",
     );
   } else if (snapshots.count > snapshotsMany) {
@@ -204,11 +203,10 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   const givenMs = ensemble.initLimitTicks * config.tickMs;
   const neededMs = snapshots.newestBytes / snapshotBytesPerSecond * 1000;
   if (neededMs > givenMs) {
+    const size = formatBytes(snapshots.newestBytes);
     add(
       "warning",
-      `a follower has ${givenMs / 1000} s to copy ${
-        formatBytes(snapshots.newestBytes)
-      } (initLimit × tickTime)`,
+      `a follower has ${givenMs / 1000} s to copy ${size} (initLimit × tickTime)`,
       `initLimit=${Math.ceil(2 * neededMs / config.tickMs)}`,
     );
   }

@@ -44,11 +44,10 @@ export function reportSlowFsyncs(
 ): void {
   const median = times.toSorted((a, b) => a - b)[times.length >> 1];
   if (median <= slowFsyncMs) return;
+  const sharing = isShared ? ", and snapshots and txn log share it" : "";
   add(
     "warning",
-    `the disk is slow: an fsync takes ${median.toFixed(1)} ms${
-      isShared ? ", and snapshots and txn log share it" : ""
-    }`,
+    `the disk is slow: an fsync takes ${median.toFixed(1)} ms${sharing}`,
     isShared ? "put dataLogDir on a device of its own" : "use a faster device for dataLogDir",
     dataLogDir,
   );
@@ -126,9 +125,8 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
   if (swapped > swapBytesMin) {
     add(
       "warning",
-      `the server (process ${pid}) has ${
-        formatBytes(swapped)
-      } swapped out, and stalls when it accesses that memory`,
+      `the server (process ${pid}) has ${formatBytes(swapped)} swapped out, ` +
+        "and stalls when it accesses that memory",
       "run swapoff -a, or add memory",
     );
   }

@@ -118,11 +118,10 @@ async function checkMemberPorts(
   const { host, electionPort } = address;
   const problem = await findConnectionProblem(host, electionPort, timeoutMs);
   if (problem !== undefined) {
+    const address = formatHostAndPort(host, electionPort);
     return add(
       "warning",
-      `server.${id} cannot be reached at its election port ${
-        formatHostAndPort(host, electionPort)
-      }: ${problem}`,
+      `server.${id} cannot be reached at its election port ${address}: ${problem}`,
       "start it if it is not running; open both ports of its server line between all members",
     );
   }

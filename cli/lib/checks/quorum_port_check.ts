@@ -55,20 +55,20 @@ export async function describeBlockedMemberPort(
   }
   const electionProblem = await probe(electionPort);
   if (problem === undefined && electionProblem !== undefined) {
+    const address = formatHostAndPort(host, electionPort);
     return {
       severity: "warning",
-      seen: `server.${id} can be reached at its quorum port, but not at its election port ${
-        formatHostAndPort(host, electionPort)
-      }: ${electionProblem}`,
+      seen: `server.${id} can be reached at its quorum port, ` +
+        `but not at its election port ${address}: ${electionProblem}`,
       advice: "open that port for the other servers: they may miss this server's votes in the next election",
     };
   }
   if (problem === undefined || electionProblem !== undefined) return undefined;
+  const address = formatHostAndPort(host, quorumPort);
   return {
     severity: "warning",
-    seen: `server.${id} can be reached at its election port, but not at its quorum port ${
-      formatHostAndPort(host, quorumPort)
-    }: ${problem}`,
+    seen: `server.${id} can be reached at its election port, ` +
+      `but not at its quorum port ${address}: ${problem}`,
     advice: "open that port for the other servers: they cannot follow this one if it is elected",
   };
 }

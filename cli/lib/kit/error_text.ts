@@ -90,9 +90,8 @@ const remedies: ReadonlyMap<number, string> = new Map([
 
 /** @returns The message of Java's KeeperException, such as `KeeperErrorCode = ConnectionLoss for /a`. */
 export function formatKeeperException(error: ZkError): string {
-  return `KeeperErrorCode = ${describeErrorCode(error.code)}${
-    error.path === null || error.path === "" ? "" : ` for ${error.path}`
-  }`;
+  const forPath = error.path === null || error.path === "" ? "" : ` for ${error.path}`;
+  return `KeeperErrorCode = ${describeErrorCode(error.code)}${forPath}`;
 }
 
 /** @returns What Apache's shell prints for an error (CliWrapperException). */

@@ -159,10 +159,10 @@ function explainLocally(error: ZkError): string | null {
     case ErrorCode.connectionLoss:
     case ErrorCode.sessionExpired:
     case ErrorCode.marshallingError:
-    case ErrorCode.throttledOp:
-      return `${
-        [op === "rawRequest" ? "The request" : op, path].filter((each) => each !== null).join(" ")
-      }: ${reason}`;
+    case ErrorCode.throttledOp: {
+      const subject = [op === "rawRequest" ? "The request" : op, path].filter((each) => each !== null);
+      return `${subject.join(" ")}: ${reason}`;
+    }
     default:
       return null;
   }

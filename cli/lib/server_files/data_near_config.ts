@@ -20,9 +20,8 @@ export function findDataNearConfig(
     const found = [".", ".."].map((up) => resolve(dirname(configFile), up, path)).find(hasData);
     if (found === undefined) continue;
     return {
-      seen: `${key}=${path} resolves to ${
-        resolve(path)
-      } here, which has no data, but there is ZooKeeper data nearby, in ${found}`,
+      seen: `${key}=${path} resolves to ${resolve(path)} here, which has no data, ` +
+        `but there is ZooKeeper data nearby, in ${found}`,
       advice: `if it belongs to this server, write ${key}=${found} into ${configFile}`,
     };
   }

@@ -65,10 +65,8 @@ export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): D
     throw failure(
       reach === null
         ? `There is no complete snapshot in ${files.dirs.snapshots}`
-        : `The snapshots and logs in ${
-          formatDataDirs(files)
-        } do not contain the state at ${moment}. They cover ` +
-          `${formatMoment(reach.oldest)} to ${formatMoment(reach.newest)}`,
+        : `The snapshots and logs in ${formatDataDirs(files)} do not contain the state at ${moment}. ` +
+          `They cover ${formatMoment(reach.oldest)} to ${formatMoment(reach.newest)}`,
     );
   });
 }
@@ -80,10 +78,8 @@ export function explainStorageErrors<T>(files: PastFiles, work: () => T): T {
   } catch (error) {
     if (error instanceof MissingTxnsError) {
       throw failure(
-        `The logs in ${files.dirs.logs} lack the txns after 0x${
-          zxidToHex(error.before)
-        }: this server received a snapshot ` +
-          "from its leader at that point. Another member may have them",
+        `The logs in ${files.dirs.logs} lack the txns after 0x${zxidToHex(error.before)}: ` +
+          "this server received a snapshot from its leader at that point. Another member may have them",
       );
     }
     const isKnown = error instanceof CorruptLogError || error instanceof DiskError ||

@@ -75,9 +75,8 @@ export function adviseOnDamage(storage: ServerStorage): string {
   const configFile = isSetAside(storage) ? undefined : storage.config.configFile;
   return isMember(storage) && !isSetAside(storage)
     ? "start it together with the other members: it copies the data of their leader. If it cannot, zoon status says what to do"
-    : `put missing files back, restore a backup, or continue with the data that is still readable: zoon backup repair ${
-      quoteForShell(configFile ?? getDataDirectory(storage))
-    }`;
+    : "put missing files back, restore a backup, or continue with the data that is still readable: " +
+      `zoon backup repair ${quoteForShell(configFile ?? getDataDirectory(storage))}`;
 }
 
 /**
@@ -101,9 +100,8 @@ function detectFileFormat(path: string): string | undefined {
 /** @returns The usage error for a data directory that does not exist. */
 export function noDataError(directory: string, config: ServerConfig): CliError {
   return wrongUsage(
-    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, with --data-dir. ${adviseOnStartingServer()}${
-      formatNearbyDataHint(config)
-    }`,
+    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, with --data-dir. ` +
+      adviseOnStartingServer() + formatNearbyDataHint(config),
   );
 }
 

@@ -76,11 +76,8 @@ export function readLayout(directory: string): Layout | undefined {
   const path = join(directory, layoutName);
   const layout = layoutSchema.safeParse(readJsonFile(path));
   if (layout.success) return layout.data;
-  throw failure(
-    `${path} is not in the format that zoon writes (${
-      describeFirstIssue(layout.error.issues)
-    }): choose another --data-dir`,
-  );
+  const issue = describeFirstIssue(layout.error.issues);
+  throw failure(`${path} is not in the format that zoon writes (${issue}): choose another --data-dir`);
 }
 
 function listDirectory(directory: string): string[] | undefined {

@@ -30,9 +30,8 @@ export async function showEnsemble(dataDir: string): Promise<ServersAnswer> {
       joinLines([
         ...formatNodeTable(nodes, options),
         "",
-        `In ${dataDir} for ${formatDuration(upMs)} (process ${pid});${
-          options.width === Infinity ? " " : "\n"
-        }clients connect to ${connectionString}`,
+        `In ${dataDir} for ${formatDuration(upMs)} (process ${pid});` +
+        (options.width === Infinity ? " " : "\n") + `clients connect to ${connectionString}`,
         ...leader === null ? [options.paint("red", "There is no leader.")] : [],
       ]),
     json: { dataDir, pid, upMs, connectionString, leader, nodes },

@@ -25,10 +25,9 @@ function checkTreeSize(size: TreeSizeStatus): Omit<Finding, "where"> | undefined
   const { bytes, bytesMax, refusedWrites, largestSubtree } = size;
   const part = bytes / bytesMax;
   if (bytesMax === 0 || part < treeWarningPart) return undefined;
+  const percent = Math.round(100 * part);
   const sentences = [
-    `the tree takes ${formatBytes(bytes)}, which is ${Math.round(100 * part)} % of maxTreeBytes (${
-      formatBytes(bytesMax)
-    })`,
+    `the tree takes ${formatBytes(bytes)}, which is ${percent} % of maxTreeBytes (${formatBytes(bytesMax)})`,
     "A leader refuses writes beyond its limit" + (refusedWrites > 0 ? ` (${refusedWrites} so far)` : ""),
   ];
   if (largestSubtree !== undefined) {

@@ -86,11 +86,10 @@ const table: Readonly<Record<string, Row>> = {
       const reason = figures?.get("healed_reason");
       if (reason === undefined) return undefined;
       const at = new Date(Number(figures?.get("healed_at_ms"))).toISOString();
+      const donor = figures?.get("healed_by_server");
       return {
         severity: "warning",
-        seen: `it healed itself at ${at} with the data of server ${
-          figures?.get("healed_by_server")
-        }. Before: ${reason}`,
+        seen: `it healed itself at ${at} with the data of server ${donor}. Before: ${reason}`,
         advice:
           "check its disk. Its old files are beside version-2, in version-2.replaced-*; its next restart clears this message",
       };
@@ -125,11 +124,10 @@ const table: Readonly<Record<string, Row>> = {
           advice: "look for the cause in the system's log (dmesg); its next restart clears this message",
         };
       }
+      const averageMs = Number(average.toFixed(1));
       return {
         severity: "warning",
-        seen: `its disk is slow: an fsync takes ${
-          Number(average.toFixed(1))
-        } ms, the slowest took ${worst} ms`,
+        seen: `its disk is slow: an fsync takes ${averageMs} ms, the slowest took ${worst} ms`,
         advice: "give the log a device of its own with dataLogDir; slow fsyncs end sessions and leaderships",
       };
     },
@@ -200,9 +198,8 @@ const table: Readonly<Record<string, Row>> = {
         severity: "warning",
         seen: rejected > 0
           ? `${rejected} requests were refused as too large`
-          : `the largest reply was ${formatBytes(largest)}; clients accept at most ${
-            formatBytes(defaultBytesMax)
-          } by default`,
+          : `the largest reply was ${formatBytes(largest)}; ` +
+            `clients accept at most ${formatBytes(defaultBytesMax)} by default`,
         advice:
           "split large znodes and long lists of children, or raise jute.maxbuffer on all servers and clients",
       };

@@ -100,9 +100,8 @@ export function explainListenError(
       if (settings.length > 1) return `${what}: ${settings.join(" and ")} are the same port; ${remedy}`;
       const owner = ownerOf(port);
       if (owner?.outgoing === true) return `${what}: ${describePortOwner(owner)}. Try again, or ${remedy}`;
-      return `${what}: ${describePortOwner(owner)} uses it; stop that process, or ${remedy}${
-        adviseOnTakenId(config, port)
-      }`;
+      const onTakenId = adviseOnTakenId(config, port);
+      return `${what}: ${describePortOwner(owner)} uses it; stop that process, or ${remedy}${onTakenId}`;
     }
     case "EACCES":
       return `${what}: permission denied (ports below 1024 need privileges)`;
@@ -111,9 +110,8 @@ export function explainListenError(
       const seen = `${host} is not an address of this machine`;
       if (!listOwnHosts(config).includes(host)) return `${what}: ${seen}`;
       const { serverId, storage } = config;
-      return `${what}: by ${
-        join(storage.dataDir, "myid")
-      } or --id this is server ${serverId}, but ${seen}. ` +
+      const myidFile = join(storage.dataDir, "myid");
+      return `${what}: by ${myidFile} or --id this is server ${serverId}, but ${seen}. ` +
         `Correct the id, or else the address in the line server.${serverId}`;
     }
     default:

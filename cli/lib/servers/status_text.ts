@@ -167,9 +167,8 @@ function explainNoLeader(servers: readonly ServerEvidence[], listed?: readonly s
   const count = `No leader: ${up} of ${formatCount(all, noun)} ${up === 1 ? "runs" : "run"}`;
   const needed = Math.floor(all / 2) + 1;
   if (voters !== undefined && up < needed) {
-    return `${count}, and ${needed} ${needed === 1 ? "is" : "are"} needed.${
-      servers.length < all ? ` ${nameOthers}` : ""
-    }`;
+    const others = servers.length < all ? ` ${nameOthers}` : "";
+    return `${count}, and ${needed} ${needed === 1 ? "is" : "are"} needed.${others}`;
   }
   if (up >= needed && running.some(({ report, figures }) => !report && parseWaiting(figures))) {
     return `${count}; see the next steps above.`;

@@ -64,12 +64,10 @@ export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered
     mode === "leader" || mode === "follower" || mode === "observer" || awaited.includes(other?.serverId ?? -1)
   ).map(({ server }) => server);
   if (running.length === 0) return waiting;
+  const are = running.length === 1 ? "is" : "are";
   return {
     ...waiting,
-    next:
-      `it receives no messages from ${running.join(" and ")}, which ${
-        running.length === 1 ? "is" : "are"
-      } running. ` +
+    next: `it receives no messages from ${running.join(" and ")}, which ${are} running. ` +
       "Check the network, the firewall and the server.N lines: run zoon doctor ZOO.CFG on its machine to test the ports",
   };
 }

@@ -64,15 +64,12 @@ export async function describeRefusal(client: ZooKeeper, refusal: ZkError): Prom
 
 function* describeLeftoverAcls({ state: { locked, extended } }: ApplyError): Generator<string> {
   if (locked.length > 0) {
-    yield `${
-      formatCount(locked.length, "znode")
-    } may be locked: a temporary ACL denies access to users of both the old ` +
-      "and the new ACL";
+    yield `${formatCount(locked.length, "znode")} may be locked: ` +
+      "a temporary ACL denies access to users of both the old and the new ACL";
   }
   if (extended.length > 0) {
-    yield `${
-      formatCount(extended.length, "znode")
-    } may have extra ACL entries, added to give this client temporary access`;
+    const znodes = formatCount(extended.length, "znode");
+    yield `${znodes} may have extra ACL entries, added to give this client temporary access`;
   }
 }
 

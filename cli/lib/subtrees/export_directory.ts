@@ -217,10 +217,9 @@ function* listEntries(
       if (names.has(parent)) continue;
       if (entry.name !== finderFile || !entry.isFile()) {
         throw failure(
-          `The export has no directory ${
-            showText(join(directory, parent))
-          }, and does not delete the hidden ` +
-            `file ${showText(entry.name)} in it. Nothing was written; move that file away`,
+          `The export has no directory ${showText(join(directory, parent))}, ` +
+            `and does not delete the hidden file ${showText(entry.name)} in it. ` +
+            "Nothing was written; move that file away",
         );
       }
     }
@@ -267,10 +266,8 @@ function refuseUnknownFiles(
 /** An empty subtree is usually a wrong path, or a wrong server. */
 function refuseEmptySource({ root, directory }: DirectoryPlan): CliError {
   return wrongUsage(
-    `The source is empty: ${
-      showText(root)
-    } has no children that can be exported as files, so --delete refuses ` +
-      `it. Nothing was written to ${showText(directory)}`,
+    `The source is empty: ${showText(root)} has no children that can be exported as files, ` +
+      `so --delete refuses it. Nothing was written to ${showText(directory)}`,
   );
 }
 

@@ -62,10 +62,9 @@ function* listStepsToHash({ changes, counters }: Plan): Generator<Fact> {
 export function requireMatchingPlanId(reviewed: string | undefined, identify: () => string): void {
   if (reviewed === undefined || reviewed === identify()) return;
   throw failure(
-    `The plan's id is not "${
-      showText(reviewed)
-    }": the source, the target or the flags differ from those of that ` +
-      "dry run. Nothing was written; review a new --dry-run",
+    `The plan's id is not "${showText(reviewed)}": ` +
+      "the source, the target or the flags differ from those of that dry run. " +
+      "Nothing was written; review a new --dry-run",
     { code: "PLANCHANGED" },
   );
 }

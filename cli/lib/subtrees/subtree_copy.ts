@@ -136,10 +136,8 @@ export async function moveSubtree(
   });
   if (isAtomic) return;
   await write(client, await completePlan(client, { changes: deletes, counters: [], warnings: [] }), options, {
-    remedy:
-      `${to} is complete, and ${from} still has the rest. deleteall ${
-        quoteForShell(from)
-      } deletes the rest, ` +
+    remedy: `${to} is complete, and ${from} still has the rest. ` +
+      `deleteall ${quoteForShell(from)} deletes the rest, ` +
       "including anything that other clients have written there since",
     earlier: first.changes,
   });
@@ -152,9 +150,8 @@ function describeCompletion({ from, to }: Copy, ...more: string[]): string {
     `import -f --if-different ${quoteForShell(to)} FILE`,
     ...more,
   ];
-  return `To complete the copy, run in zoon shell: ${
-    commands.map((command) => `"${command}"`).join(", then ")
-  }`;
+  const steps = commands.map((command) => `"${command}"`).join(", then ");
+  return `To complete the copy, run in zoon shell: ${steps}`;
 }
 
 async function write(

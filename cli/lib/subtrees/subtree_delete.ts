@@ -137,9 +137,8 @@ function isRace(error: unknown): boolean {
 
 function explainDeleteFailure(root: string, error: unknown, deleted: number): unknown {
   if (error instanceof NoAuthError && deleted > 0) {
-    const message = `Only ${
-      groupDigits(deleted)
-    } znodes below ${root} were deleted: ${error.path}: ${error.reason}`;
+    const count = groupDigits(deleted);
+    const message = `Only ${count} znodes below ${root} were deleted: ${error.path}: ${error.reason}`;
     return failure(message, {
       code: "NOAUTH",
       path: error.path ?? root,

@@ -22,11 +22,8 @@ export function diffData(before: Uint8Array | null, after: Uint8Array | null): s
   );
   if (old === null || now === null || old === now) {
     const at = before?.length && after?.length ? measureCommonPrefix(before, after) : 0;
-    return [
-      `(${describe(before)} -> ${describe(after)}${
-        at > 0 ? `; the first ${groupDigits(at)} are the same` : ""
-      })`,
-    ];
+    const sameStart = at > 0 ? `; the first ${groupDigits(at)} are the same` : "";
+    return [`(${describe(before)} -> ${describe(after)}${sameStart})`];
   }
   const isOneLine = (text: string) => text !== "" && !text.includes("\n");
   if (isOneLine(old) && isOneLine(now)) {
@@ -37,10 +34,9 @@ export function diffData(before: Uint8Array | null, after: Uint8Array | null): s
   const [oldText, newText] = [old, now].map((text) => text === "" ? "" : text + end);
   const patch = structuredPatch("", "", oldText, newText, "", "", { context: 3, maxEditLength: editsMax });
   const hunks = patch?.hunks ?? [replaceAll(oldText, newText)];
+  const formatRange = (start: number, count: number) => `${count === 0 ? start - 1 : start},${count}`;
   return hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
-    `@@ -${oldLines === 0 ? oldStart - 1 : oldStart},${oldLines} +${
-      newLines === 0 ? newStart - 1 : newStart
-    },${newLines} @@`,
+    `@@ -${formatRange(oldStart, oldLines)} +${formatRange(newStart, newLines)} @@`,
     ...showLines(lines),
   ]);
 }

@@ -35,10 +35,8 @@ export function formatLoadScreen(
   const known = load.servers.filter(({ znodes }) => znodes !== undefined);
   const watches = known.reduce((sum, { watches = 0 }) => sum + watches, 0);
   const znodes = Math.max(0, ...known.map(({ znodes = 0 }) => znodes));
-  const head =
-    `${formatCountOrDash(load.requestsPerSecond)} requests/s  ${
-      formatCountOrDash(load.writesPerSecond)
-    } writes/s  ` +
+  const head = `${formatCountOrDash(load.requestsPerSecond)} requests/s  ` +
+    `${formatCountOrDash(load.writesPerSecond)} writes/s  ` +
     `${formatCountOrDash(znodes)} znodes  ${formatCountOrDash(watches)} watches`;
   const lines = [
     truncateToWidth(head, width),

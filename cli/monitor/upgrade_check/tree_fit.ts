@@ -20,15 +20,15 @@ function computeRequiredMemoryMib(treeBytes: number): number {
 export function checkTreeFitsLimit(where: string, treeBytes: number, memoryBytes: number): Finding[] {
   const bytesMax = computeMemoryShares(memoryBytes).tree;
   if (treeBytes <= bytesMax) return [];
+  const requiredMib = computeRequiredMemoryMib(treeBytes);
   return [{
     severity: "error",
     where,
     seen:
       `the tree takes ${formatBytes(treeBytes)}. With ${Math.round(memoryBytes / mebibyte)} MiB of memory, ` +
       `maxTreeBytes now defaults to ${formatBytes(bytesMax)}, so writes would be refused`,
-    advice: `delete znodes, or restart each server with ${
-      computeRequiredMemoryMib(treeBytes)
-    } MiB or more, or with maxTreeBytes in zoo.cfg`,
+    advice: `delete znodes, or restart each server with ${requiredMib} MiB or more, ` +
+      "or with maxTreeBytes in zoo.cfg",
   }];
 }
 
@@ -52,8 +52,7 @@ export function describeNewTreeLimit(servers: readonly ServerEvidence[]): string
     Number(figures.get("znode_count")) * znodeOverheadBytes;
   const mib = computeRequiredMemoryMib(bytes);
   return mib === stepMib ? [] : [
-    `maxTreeBytes limits the size of the tree: for the current ${
-      formatBytes(bytes)
-    }, each server needs ${mib} MiB of memory or more`,
+    `maxTreeBytes limits the size of the tree: for the current ${formatBytes(bytes)}, ` +
+    `each server needs ${mib} MiB of memory or more`,
   ];
 }

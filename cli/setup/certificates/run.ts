@@ -44,10 +44,9 @@ export async function runCertificates(
   if (revoke.length > 0) {
     let list = "";
     for (const name of revoke) list = await files.revoke(name);
+    const names = revoke.join(", ");
     writeOut(
-      `${
-        revoke.join(", ")
-      } revoked. To enforce this, give each server the current file and this line in zoo.cfg:
+      `${names} revoked. To enforce this, give each server the current file and this line in zoo.cfg:
 
   ssl.crl.location=${resolve(list)}
 `,

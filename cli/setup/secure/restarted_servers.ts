@@ -60,10 +60,9 @@ export class RestartedServers {
     const down = await this.#listDownServers();
     if (down.length === 0) return;
     throw failure(
-      `${down.join(", ")} ${
-        down.length === 1 ? "is" : "are"
-      } not serving: start all servers first, since each step ` +
-        "restarts them one by one. They must also allow the four-letter word srvr (4lw.commands.whitelist)",
+      `${down.join(", ")} ${down.length === 1 ? "is" : "are"} not serving: ` +
+        "start all servers first, since each step restarts them one by one. " +
+        "They must also allow the four-letter word srvr (4lw.commands.whitelist)",
     );
   }
 
@@ -105,9 +104,8 @@ export class RestartedServers {
     for (let down; (down = await this.#listDownServers()).length > 0; await Bun.sleep(pollMs)) {
       if (performance.now() < tellAtMs) continue;
       writeOut(
-        `  Still waiting for ${
-          down.join(", ")
-        }. Check the server log, and that all servers have the lines from the earlier steps.\n`,
+        `  Still waiting for ${down.join(", ")}. ` +
+          "Check the server log, and that all servers have the lines from the earlier steps.\n",
       );
       tellAtMs = Infinity;
     }

@@ -85,11 +85,10 @@ function formatCopyInstructions(
   names: readonly string[],
   path: string,
 ): string {
-  const copies = names.map((name) =>
-    `  ${
-      ofHosts.get(name) ?? `the key and certificate of ${name} (not found here, so not checked)`
-    } and ${ca} to ${name}:${path}/`
-  );
+  const copies = names.map((name) => {
+    const files = ofHosts.get(name) ?? `the key and certificate of ${name} (not found here, so not checked)`;
+    return `  ${files} and ${ca} to ${name}:${path}/`;
+  });
   return `Copy these files, readable only by the servers' user:\n\n${copies.join("\n")}\n`;
 }
 

@@ -227,9 +227,8 @@ async function printStatus(zooCfg: string): Promise<ExitCode> {
   // Omit the server's own reason, since scripts search this output for "Mode", "leader" and "follower".
   const pid = values.dataDir === undefined ? undefined : findRunningServerPid(values.dataDir);
   const state = finding.kind === "looking"
-    ? `It is running, and waits for a quorum. For details: zoon status -s ${
-      formatHostAndPort(host, address.port)
-    }`
+    ? "It is running, and waits for a quorum. " +
+      `For details: zoon status -s ${formatHostAndPort(host, address.port)}`
     : pid === undefined
     ? "It is probably not running."
     : `It is running as process ${pid}, but does not answer. It may still be loading its data: see its log.`;

@@ -19,9 +19,8 @@ export const aclOperand: OperandSpec = {
     const { acl, complaints } = parseAcl(word.text);
     if (acl.length === 0 || complaints.length === 0) return;
     throw wrongUsage(
-      `${
-        describeAclFaults(word)
-      }\nAn ACL is a comma-separated list of scheme:id:perms; perms are letters from cdrwa`,
+      `${describeAclFaults(word)}\n` +
+        "An ACL is a comma-separated list of scheme:id:perms; perms are letters from cdrwa",
     );
   },
   warning({ text }) {

@@ -169,9 +169,8 @@ function warnOfUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void 
 export function describeHiddenAcl(root: string, nodes: readonly ZnodeContent[]): string | null {
   const hidden = nodes.find(({ acl }) => hasHiddenHash(acl));
   if (hidden === undefined) return null;
-  return `The server hides the password hashes in the ACL of ${
-    joinSubtreePath(root, hidden.relativePath)
-  }; ` +
+  const path = joinSubtreePath(root, hidden.relativePath);
+  return `The server hides the password hashes in the ACL of ${path}; ` +
     "they are shown only with the admin permission (a)";
 }
 

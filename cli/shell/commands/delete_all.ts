@@ -106,13 +106,11 @@ async function formatSummary(
   // and no error either, since the znodes are deleted.
   const { findDataOfServers } = await import("../../lib/server_files/target_data.ts");
   const dataDir = await findDataOfServers(servers).catch(() => undefined);
-  const flags = `-s ${quoteForShell(servers)}${
-    dataDir === undefined ? "" : ` --data-dir ${quoteForShell(dataDir)}`
-  }`;
+  const dataDirFlag = dataDir === undefined ? "" : ` --data-dir ${quoteForShell(dataDir)}`;
+  const flags = `-s ${quoteForShell(servers)}${dataDirFlag}`;
+  const them = count === 1 ? "it" : "them";
   return [
-    `Deleted ${znodes}. To get ${
-      count === 1 ? "it" : "them"
-    } back, run this on a machine that has a server's data:`,
+    `Deleted ${znodes}. To get ${them} back, run this on a machine that has a server's data:`,
     ...done.map(({ path }) => `  zoon undelete ${quoteForShell(path)} ${flags}`),
   ].join("\n");
 }

@@ -35,9 +35,8 @@ export const findCommand = defineCommand({
   findWarnings: ({ flags: { name, data } }, words) =>
     words.filter(({ bare }) => unixWords.test(bare) && [`-n${name}`, `-d${data}`].includes(bare))
       .map(({ bare }) =>
-        `${bare} is read as ${bare.slice(0, 2)} ${
-          bare.slice(2)
-        }; unlike Unix's find, this one only lists znodes: see help find`
+        `${bare} is read as ${bare.slice(0, 2)} ${bare.slice(2)}; ` +
+        "unlike Unix's find, this one only lists znodes: see help find"
       ),
   async run(call, shell) {
     const path = call.text(0);

@@ -142,9 +142,8 @@ function readLimit(flags: FlagValues<typeof limitFlags>): Limit {
   const value = /^[+-]?\d{1,19}$/.test(text) ? BigInt(text) : null;
   const largest = counts ? 0x7fff_ffffn : 0x7fff_ffff_ffff_ffffn;
   if (value === null || value > largest || value < -largest - 1n) {
-    const problem = `-${limitFlags[flag as keyof typeof keys].short} takes a whole number, not ${
-      JSON.stringify(text)
-    }`;
+    const { short } = limitFlags[flag as keyof typeof keys];
+    const problem = `-${short} takes a whole number, not ${JSON.stringify(text)}`;
     throw wrongUsage(problem, "NumberFormatException happens when parsing the option value");
   }
   if (counts && value <= 0n) throw wrongUsage("the num quota must be greater than zero");

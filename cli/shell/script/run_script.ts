@@ -109,17 +109,11 @@ export async function runAll(
   if (firstUnsent !== undefined) {
     interpreter.hasGivenUp = true;
     const earlier = failures > 1 ? `; ${formatCount(failures - 1, "earlier line")} failed` : "";
-    shell.warn(
-      `Stopped, since no server answers: nothing was sent from ${
-        formatLineLocation(firstUnsent, name)
-      } on${earlier}`,
-    );
+    const location = formatLineLocation(firstUnsent, name);
+    shell.warn(`Stopped, since no server answers: nothing was sent from ${location} on${earlier}`);
   } else if (failures > 0) {
-    shell.warn(
-      `${groupDigits(failures)} of ${formatCount(number, "line")}${
-        name === undefined ? "" : ` of ${name}`
-      } failed`,
-    );
+    const ofScript = name === undefined ? "" : ` of ${name}`;
+    shell.warn(`${groupDigits(failures)} of ${formatCount(number, "line")}${ofScript} failed`);
   }
   return result || leftUndone;
 }
@@ -131,9 +125,8 @@ function formatLineLocation({ number }: Line, name: string | undefined): string 
 
 /** @returns Text such as `line 3 of a.zk: get /a`, without secrets. */
 function describeScriptLine({ commands }: Shell, line: Line, name: string | undefined): string {
-  return `${formatLineLocation(line, name)}: ${
-    truncateToWidth(redactSecret(commands, line.text).trim(), 100)
-  }`;
+  const text = truncateToWidth(redactSecret(commands, line.text).trim(), 100);
+  return `${formatLineLocation(line, name)}: ${text}`;
 }
 
 /** Prints the results of pipelined lines, in order. */

@@ -87,9 +87,8 @@ class FamilyText {
       const value = summary.recentCount === 0 ? "NaN" : formatJavaDouble(summary.quantile(quantile));
       this.text += `${name}{quantile="${quantile}",} ${value}\n`;
     }
-    this.text += `${name}_count ${formatJavaDouble(summary.count)}\n${name}_sum ${
-      formatJavaDouble(summary.sum)
-    }\n`;
+    this.text += `${name}_count ${formatJavaDouble(summary.count)}\n` +
+      `${name}_sum ${formatJavaDouble(summary.sum)}\n`;
   }
 
   /** Adds one summary per key, without quantiles. */
@@ -98,9 +97,8 @@ class FamilyText {
     this.#addHeader(name, "summary");
     for (const [key, { count, sum }] of summaries) {
       const label = `{key="${escapeLabel(key)}",}`;
-      this.text += `${name}_count${label} ${formatJavaDouble(count)}\n${name}_sum${label} ${
-        formatJavaDouble(sum)
-      }\n`;
+      this.text += `${name}_count${label} ${formatJavaDouble(count)}\n` +
+        `${name}_sum${label} ${formatJavaDouble(sum)}\n`;
     }
   }
 

@@ -12,9 +12,8 @@ export function* dump(view: StatusView): Iterable<string> {
   yield `SessionTracker dump:\n${formatSessions(view)}`;
   yield "ephemeral nodes dump:\n";
   yield* listEphemerals(view);
-  yield `Connections dump:\nConnections ${
-    formatExpirySets(view.connectionExpirySets(), formatDumpedConnection)
-  }`;
+  const connections = formatExpirySets(view.connectionExpirySets(), formatDumpedConnection);
+  yield `Connections dump:\nConnections ${connections}`;
 }
 
 function formatSessions(view: StatusView): string {

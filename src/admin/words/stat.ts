@@ -45,9 +45,8 @@ function formatHeading(view: StatusView): string {
 
 function formatSummary(view: StatusView): string {
   const { requestLatency, packetsReceived, packetsSent, proposalSize } = view.metrics;
-  const latency = `${requestLatency.minimum}/${
-    formatJavaDouble(requestLatency.average)
-  }/${requestLatency.maximum}`;
+  const average = formatJavaDouble(requestLatency.average);
+  const latency = `${requestLatency.minimum}/${average}/${requestLatency.maximum}`;
   const lines = [
     `Latency min/avg/max: ${latency}`,
     `Received: ${packetsReceived.value}`,

@@ -191,11 +191,10 @@ export async function chooseBindAddress(host: string, port: number): Promise<str
   try {
     return chooseListenAddress(await systemNames.resolve(host));
   } catch {
+    const problem = systemNames.findProblem(host);
     throw new ListenError(
       noAddress,
-      `Cannot listen on ${formatHostAndPort(host, port)}: the DNS lookup failed: ${
-        systemNames.findProblem(host)
-      }`,
+      `Cannot listen on ${formatHostAndPort(host, port)}: the DNS lookup failed: ${problem}`,
       { host, port },
     );
   }

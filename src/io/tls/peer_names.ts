@@ -64,9 +64,8 @@ export class PeerNames {
     const shown = new X509Certificate(certificate);
     if (matchesHost(shown, address) || matchesHost(shown, host)) return undefined;
     const expected = host === address ? host : `${host} or ${address}`;
-    return `it presents a certificate for ${
-      formatNames(shown)
-    }, expected ${expected} (ssl.quorum.hostnameVerification)`;
+    return `it presents a certificate for ${formatNames(shown)}, ` +
+      `expected ${expected} (ssl.quorum.hostnameVerification)`;
   }
 
   /**
@@ -82,10 +81,9 @@ export class PeerNames {
     // If servers use one certificate for both directions, a client-only certificate cannot belong to a
     // server.
     if (config.dialStores === undefined && !allowsKeyUsage(shown, Usage.serverAuth)) {
-      return `its certificate, for ${
-        formatNames(shown)
-      }, is for clients only. If servers connect with such ` +
-        "certificates, name their authority in ssl.quorum.server.trustStore.location";
+      return `its certificate, for ${formatNames(shown)}, is for clients only. ` +
+        "If servers connect with such certificates, " +
+        "name their authority in ssl.quorum.server.trustStore.location";
     }
     if (!config.checksCallers) return undefined;
     if (matchesHost(shown, address) || memberHosts().some((host) => matchesHost(shown, host))) {
@@ -97,8 +95,7 @@ export class PeerNames {
   async #findNonMemberProblem(shown: X509Certificate, address: string): Promise<string | undefined> {
     const { memberHosts, resolve } = this.#options;
     if (await hasNameResolvingTo(shown, address, resolve)) return undefined;
-    return `its certificate is for ${formatNames(shown)}, expected a server of this ensemble (${
-      memberHosts().join(", ")
-    }) or ${address} (ssl.quorum.clientHostnameVerification)`;
+    return `its certificate is for ${formatNames(shown)}, expected a server of this ensemble ` +
+      `(${memberHosts().join(", ")}) or ${address} (ssl.quorum.clientHostnameVerification)`;
   }
 }

@@ -308,9 +308,8 @@ function makeFileError(path: string, key: string, rule: string): ConfigError {
 /** @returns The message for a certificate that TLS found invalid. */
 export function describeInvalidCertificate(certificate: Uint8Array, error: Error): string {
   const { subject, issuer } = new X509Certificate(certificate);
-  return `the certificate of ${joinNameLines(subject)}, signed by ${
-    joinNameLines(issuer)
-  }, is not valid here: ${describeTlsError(error)}`;
+  return `the certificate of ${joinNameLines(subject)}, signed by ${joinNameLines(issuer)}, ` +
+    `is not valid here: ${describeTlsError(error)}`;
 }
 
 function joinNameLines(name: string): string {

@@ -32,9 +32,11 @@ export type WorkerOrders = z.infer<typeof ordersSchema>;
 export function encodeWorkerSettings(orders: WorkerOrders): string {
   // JSON would turn Infinity, which means "no limit", into null.
   const keepUnlimited = (_key: string, value: unknown) => value === Infinity ? Number.MAX_VALUE : value;
-  return `${
-    JSON.stringify({ ...orders, config: { ...orders.config, ensemble: undefined } }, keepUnlimited)
-  }\n`;
+  const json = JSON.stringify(
+    { ...orders, config: { ...orders.config, ensemble: undefined } },
+    keepUnlimited,
+  );
+  return `${json}\n`;
 }
 
 /**

@@ -168,9 +168,8 @@ export class DigestClient implements LoginExchange {
     const { response, proof } = computeDigests(this.#hasher, login, encodeLatin1OrUtf8);
     this.#proof = proof;
     return utf8.encode(
-      `charset=utf-8,username="${escapeQuotes(this.#user)}",realm="${escapeQuotes(realm)}",nonce="${
-        escapeQuotes(nonce)
-      }",nc=00000001,` +
+      `charset=utf-8,username="${escapeQuotes(this.#user)}",realm="${escapeQuotes(realm)}",` +
+        `nonce="${escapeQuotes(nonce)}",nc=00000001,` +
         `cnonce="${this.#cnonce}",digest-uri="${uri}",maxbuf=65536,response=${response},qop=auth`,
     );
   }
@@ -212,12 +211,11 @@ function computeDigests(
     `:${nonce}:${cnonce}${authorizationId === undefined ? "" : `:${authorizationId}`}`,
   );
   const first = concatBytes([secret, rest]);
-  const hashed = (method: string) =>
-    encodeHex(md5(utf8.encode(
-      `${encodeHex(md5(first))}:${nonce}:00000001:${cnonce}:auth:${
-        encodeHex(md5(utf8.encode(`${method}:${uri}`)))
-      }`,
-    )));
+  const hashed = (method: string) => {
+    const second = utf8.encode(`${method}:${uri}`);
+    const text = `${encodeHex(md5(first))}:${nonce}:00000001:${cnonce}:auth:${encodeHex(md5(second))}`;
+    return encodeHex(md5(utf8.encode(text)));
+  };
   return { response: hashed("AUTHENTICATE"), proof: hashed("") };
 }
 

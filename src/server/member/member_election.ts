@@ -249,14 +249,13 @@ export class MemberElection {
     if (this.state !== "LOOKING" || this.#missingLeader === leader || this.#members.find(leader)) return;
     this.#missingLeader = leader;
     const line = configText?.split("\n").find((each) => each.startsWith(`server.${leader}=`));
+    const missingLine = line ?? `the line server.${leader}=… of the other servers`;
     this.#logger.warn(
       "The leader is missing from this server's member list, so this server cannot connect to it",
       {
         leader,
         toldBy: from,
-        remedy: `add this to zoo.cfg and restart: ${
-          line ?? `the line server.${leader}=… of the other servers`
-        }`,
+        remedy: `add this to zoo.cfg and restart: ${missingLine}`,
       },
     );
   }

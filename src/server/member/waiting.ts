@@ -208,26 +208,26 @@ export class Waiting {
         return `start ${where}`;
       case "add":
         return "add this server to the list of members, by reconfig or in each zoo.cfg";
-      case "initialize":
-        return `put the missing files back and restart. To continue without the lost data, on ${where} ${
-          run(`touch ${path(`${parentOf(dirs.snapshots)}/initialize`, "DATADIR/initialize")}`)
-        }, and restart`;
+      case "initialize": {
+        const marker = path(`${parentOf(dirs.snapshots)}/initialize`, "DATADIR/initialize");
+        return "put the missing files back and restart. " +
+          `To continue without the lost data, on ${where} ${run(`touch ${marker}`)}, and restart`;
+      }
       case "repair":
-        return `put the missing files back and restart, or restore a backup. To continue with the readable data, stop all servers, on ${where} ${
-          run(`zoon backup repair ${zooCfg}`)
-        }, and start all`;
+        return "put the missing files back and restart, or restore a backup. " +
+          "To continue with the readable data, stop all servers, " +
+          `on ${where} ${run(`zoon backup repair ${zooCfg}`)}, and start all`;
       case "recover quorum":
         return `stop all servers, on ${where} ${run(`zoon recover-quorum ${zooCfg}`)}, and start it`;
       case "move away": {
         const kept = makeOldFilesDirName("kept", this.#startMs);
-        const moves = [...new Set([dirs.snapshots, dirs.logs])].map((directory) =>
-          `mv ${path(directory, "DATADIR/version-2")} ${
-            path(`${parentOf(directory)}/${kept}`, `DATADIR/${kept}`)
-          }`
-        );
-        return `to give up the data of ${where} and use the other servers' data, stop ${where}, ${
-          run([...new Set(moves)].join(" && "))
-        }, and start it. To keep that data instead, save it with zoon backup save, and restore that on all servers`;
+        const moves = [...new Set([dirs.snapshots, dirs.logs])].map((directory) => {
+          const target = path(`${parentOf(directory)}/${kept}`, `DATADIR/${kept}`);
+          return `mv ${path(directory, "DATADIR/version-2")} ${target}`;
+        });
+        return `to give up the data of ${where} and use the other servers' data, stop ${where}, ` +
+          `${run([...new Set(moves)].join(" && "))}, and start it. ` +
+          "To keep that data instead, save it with zoon backup save, and restore that on all servers";
       }
     }
   }
@@ -236,9 +236,8 @@ export class Waiting {
 const reasons: Readonly<Record<Advice["cause"], (servers: string) => string>> = {
   "missing servers": (servers) => `it waits for ${servers}`,
   "new ensemble": (servers) =>
-    `all servers here are empty. They wait ${
-      timeouts.election.bootstrapMs / 1000
-    } s for ${servers}, and then begin a new ensemble`,
+    `all servers here are empty. They wait ${timeouts.election.bootstrapMs / 1000} s for ${servers}, ` +
+    "and then begin a new ensemble",
   "lost data": () =>
     "all voters are connected, but none has intact data with all txns that may have been committed",
   "other history": (servers) =>
@@ -257,9 +256,8 @@ function describeData(
   if (state === "empty") return "an empty disk";
   const readable = zxid === 0 ? "with no txns" : `up to txn 0x${zxidToHex(zxid)}`;
   if (state === "whole") {
-    return `whole data ${readable}${
-      isAcceptedKnown ? "" : ", and an acceptedEpoch that is missing or damaged"
-    }`;
+    const epochProblem = isAcceptedKnown ? "" : ", and an acceptedEpoch that is missing or damaged";
+    return `whole data ${readable}${epochProblem}`;
   }
   const had = hadAtLeast > zxid ? ` (it had txn 0x${zxidToHex(hadAtLeast)} or a newer one)` : "";
   return `damaged data ${readable}${had}: ${problem}`;

@@ -143,10 +143,9 @@ export class LogFileReader {
     this.#window.has(512);
     const { bytes, at, available } = this.#window;
     const other = detectOtherFormat(bytes, at, at + available);
+    const hex = (magic >>> 0).toString(16).padStart(8, "0");
     return new CorruptLogError(
-      `The first four bytes are 0x${
-        (magic >>> 0).toString(16).padStart(8, "0")
-      } instead of a txn log's magic number`,
+      `The first four bytes are 0x${hex} instead of a txn log's magic number`,
       { file: this.path, offset: 0 },
       other ?? `if this file is not a ZooKeeper txn log, move it out of this directory`,
     );
@@ -295,9 +294,8 @@ export class LogFileReader {
       case "checksum": {
         const start = at + logEntryContentOffset;
         const expected = view.getUint32(at) * 0x100000000 + view.getUint32(at + 4);
-        return `An entry's checksum is 0x${adler32(bytes, start, start + length).toString(16)}, not 0x${
-          expected.toString(16)
-        }`;
+        const actual = adler32(bytes, start, start + length);
+        return `An entry's checksum is 0x${actual.toString(16)}, not 0x${expected.toString(16)}`;
       }
       case "too short":
         return `An entry of ${length} bytes is too short for a txn`;

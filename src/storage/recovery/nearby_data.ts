@@ -120,11 +120,9 @@ export function describeMisplacedData(disk: DiskReader, dirs: DataDirs): string 
     const make = disk.exists(target) ? "" : `mkdir ${quoteForShell(target)} && `;
     return `${make}mv ${files.join(" ")} ${quoteForShell(target)}/`;
   });
-  return `${[...places].join(" and ")} directly contains snapshots or logs, and ${
-    [...moves.keys()].join(" and ")
-  } has no txns, so this server would serve an empty database. If they are its data, run: ${
-    commands.join(" && ")
-  }. If not, move them away`;
+  return `${[...places].join(" and ")} directly contains snapshots or logs, ` +
+    `and ${[...moves.keys()].join(" and ")} has no txns, so this server would serve an empty database. ` +
+    `If they are its data, run: ${commands.join(" && ")}. If not, move them away`;
 }
 
 function hasFilesOfKind(disk: DiskReader, directory: string, kind: FileKind): boolean {

@@ -148,11 +148,10 @@ function startWithoutSnapshot(options: RecoveryOptions): void {
   report(
     options,
     new RecoveryError(
-      `There are txn logs in ${dirs.logs} but no snapshot in ${dirs.snapshots}, so everything written before txn ` +
-        `0x${
-          zxidToHex(logs[0].zxid)
-        } is missing. Put the snapshots back. If the data comes from a ZooKeeper before 3.5 ` +
-        "that never wrote one, set snapshot.trust.empty=true for one start",
+      `There are txn logs in ${dirs.logs} but no snapshot in ${dirs.snapshots}, ` +
+        `so everything written before txn 0x${zxidToHex(logs[0].zxid)} is missing. ` +
+        "Put the snapshots back. If the data comes from a ZooKeeper before 3.5 that never wrote one, " +
+        "set snapshot.trust.empty=true for one start",
     ),
   );
 }

@@ -185,15 +185,10 @@ export function judgeHistory(findings: HistoryFindings, had: Zxid): HistoryVerdi
   const isCopyNewer = hidden !== null && copy !== null &&
     (lastEpochOf(copy) - lastEpochOf(hidden) || copy.committed - hidden.committed) > 0;
   const stored = isCopyNewer ? copy : hidden ?? copy;
-  const problem = histories.map(({ path, content }) =>
-    `${path} ${
-      typeof content === "string"
-        ? `is ${content}`
-        : content === stored
-        ? "is intact"
-        : "does not match the data"
-    }`
-  ).join(", and ");
+  const problem = histories.map(({ path, content }) => {
+    if (typeof content === "string") return `${path} is ${content}`;
+    return content === stored ? `${path} is intact` : `${path} does not match the data`;
+  }).join(", and ");
   const isDamaged = histories.some(({ content }) => content === "damaged");
   if (stored !== null) {
     const isCopied = JSON.stringify(copy?.history) === JSON.stringify(stored.history);
@@ -227,12 +222,10 @@ function findProblems(findings: Findings, epochProblem: string | null): string[]
   );
   if (newest !== undefined && newest.zxid > loadedZxid) {
     return [
-      `This server had txns up to 0x${zxidToHex(newest.zxid)}, but the data in ${dirs.logs} ends at 0x${
-        zxidToHex(loadedZxid)
-      }. ` +
-      `So txn logs are missing, as ${newest.path} shows. ${
-        listMissingLogRemedies(findings, newest.zxid).join(". ")
-      }`,
+      `This server had txns up to 0x${zxidToHex(newest.zxid)}, ` +
+      `but the data in ${dirs.logs} ends at 0x${zxidToHex(loadedZxid)}. ` +
+      `So txn logs are missing, as ${newest.path} shows. ` +
+      listMissingLogRemedies(findings, newest.zxid).join(". "),
     ];
   }
   if (epochFiles === null) return [];
@@ -311,13 +304,10 @@ function determineEpochs({ dirs, epochFiles, marker }: Findings, zxid: Zxid) {
     currentEpoch: isCurrentKnown ? oldest : acceptedEpoch,
     acceptedEpoch,
     isCurrentKnown,
-    epochsText:
-      `The epoch files do not match the data: ${dirs.snapshots}/currentEpoch ${
-        describeEpochFile(epochFiles?.current)
-      }, ` +
-      `acceptedEpoch ${describeEpochFile(epochFiles?.accepted)}, and the newest txn on disk is 0x${
-        zxidToHex(zxid)
-      }`,
+    epochsText: "The epoch files do not match the data: " +
+      `${dirs.snapshots}/currentEpoch ${describeEpochFile(epochFiles?.current)}, ` +
+      `acceptedEpoch ${describeEpochFile(epochFiles?.accepted)}, ` +
+      `and the newest txn on disk is 0x${zxidToHex(zxid)}`,
     isAcceptedKnown: (hasNoFiles || accepted === acceptedEpoch) && marker?.isAcceptedKnown !== false,
   };
 }

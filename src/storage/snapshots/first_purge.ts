@@ -31,9 +31,8 @@ export function* computeFirstPurgeDelay(
     const inMs = Math.min(graceMs, (yield* findGracePeriodEnd(dirs, rules.nowMs)) - rules.nowMs);
     if (inMs <= soonMs) return soonMs;
     logger.warn(
-      `Old snapshots and txn logs will be removed in ${
-        Math.ceil(inMs / 60_000)
-      } minutes. To keep them, set autopurge.purgeInterval=0`,
+      `Old snapshots and txn logs will be removed in ${Math.ceil(inMs / 60_000)} minutes. ` +
+        "To keep them, set autopurge.purgeInterval=0",
       { files: files.length, keptSnapshots: config.keepSnapshots, first: files[0], last: files.at(-1) },
     );
     return inMs;

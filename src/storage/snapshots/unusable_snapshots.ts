@@ -77,11 +77,8 @@ export class UnusableSnapshots {
 
 function makeMissingTxnsError({ file, reason, isCut }: UnusableSnapshot, before: Zxid): RecoveryError {
   return new RecoveryError(
-    `The snapshot ${file.path} is ${
-      isCut ? "cut short" : "damaged"
-    } (${reason}), and the txn log does not lead up to ` +
-      `it from an older one: txns after 0x${zxidToHex(before)} and up to 0x${
-        zxidToHex(file.zxid)
-      } are missing`,
+    `The snapshot ${file.path} is ${isCut ? "cut short" : "damaged"} (${reason}), ` +
+      "and the txn log does not lead up to it from an older one: " +
+      `txns after 0x${zxidToHex(before)} and up to 0x${zxidToHex(file.zxid)} are missing`,
   );
 }

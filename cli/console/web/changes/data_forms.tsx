@@ -111,9 +111,8 @@ function describeMerge(clashes: number | null): string {
   const mine = "The next step shows which of their changes you would overwrite.";
   return clashes === null
     ? `This data cannot be merged, so the field shows your version. ${mine}`
-    : `Both of you changed the same or neighbouring lines in ${
-      formatCount(clashes, "place")
-    }. Your lines were kept. ${mine}`;
+    : `Both of you changed the same or neighbouring lines in ${formatCount(clashes, "place")}. ` +
+      `Your lines were kept. ${mine}`;
 }
 
 function isSame(one: Bytes, other: Bytes): boolean {

@@ -130,7 +130,6 @@ export function formatConnectFailure(findings: readonly Finding[]): string {
   const isNoneHere = findings.every(({ server, nothingListens }) =>
     nothingListens && /^(localhost|127\.0\.0\.1):2181$/.test(server)
   );
-  return `Cannot connect to ZooKeeper:\n${formatServerProblems(findings)}${
-    isNoneHere ? `\n${adviseOnStartingServer()}` : ""
-  }`;
+  const advice = isNoneHere ? `\n${adviseOnStartingServer()}` : "";
+  return `Cannot connect to ZooKeeper:\n${formatServerProblems(findings)}${advice}`;
 }

@@ -16,9 +16,8 @@ export function formatLikeJavaDate(ms: number): string {
   const date = new Date(ms);
   const two = (value: number) => String(value).padStart(2, "0");
   const time = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
-  return `${days[date.getDay()]} ${months[date.getMonth()]} ${two(date.getDate())} ${time} ${
-    getZoneName(date)
-  } ${date.getFullYear()}`;
+  const day = `${days[date.getDay()]} ${months[date.getMonth()]} ${two(date.getDate())}`;
+  return `${day} ${time} ${getZoneName(date)} ${date.getFullYear()}`;
 }
 
 /**
