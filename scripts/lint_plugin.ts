@@ -6,6 +6,7 @@
  * - Tests leave processes, temporary directories, proxies and waits to test/kit/.
  * - No test has a short time limit of its own: test/kit/preload.ts sets the limits.
  * - No path is cut out of a file URL.
+ * - Outside the tests, no template has a line break inside a placeholder.
  * - Comments keep to the formatter's line width. The formatter does not wrap them.
  */
 
@@ -39,6 +40,11 @@ interface Loop extends Node {
 interface Call extends Node {
   readonly callee: Node;
   readonly arguments: readonly Node[];
+}
+interface Template extends Node {
+  /** The texts around the expressions. Their ranges leave out the delimiters. */
+  readonly quasis: readonly Node[];
+  readonly expressions: readonly Node[];
 }
 interface Context {
   readonly filename: string;
@@ -144,6 +150,23 @@ const plugin = {
             if (fileUrlCut.test(context.sourceCode.text.slice(...node.range))) {
               context.report({ node, message });
             }
+          },
+        };
+      },
+    },
+    "no-cut-template": {
+      create(context: Context) {
+        if (/\/tests?\/|_test\.ts$/.test(context.filename.replaceAll("\\", "/"))) return {};
+        const message = "this string is cut inside ${…}: name the value first, or break it between words";
+        return {
+          TemplateLiteral({ quasis, expressions }: Template) {
+            expressions.forEach((node, index) => {
+              const placeholder = context.sourceCode.text.slice(
+                quasis[index].range[1],
+                quasis[index + 1].range[0],
+              );
+              if (placeholder.includes("\n")) context.report({ node, message });
+            });
           },
         };
       },

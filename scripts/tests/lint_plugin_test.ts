@@ -139,3 +139,12 @@ slowTest("the linter finds a test's own time limit, unless that is a long one", 
   expect(await findings("no-short-limit", [...forbidden, ...harmless], ["test"], "a_test.ts"))
     .toEqual(forbidden.map((_, index) => `test:${index + 1}`));
 });
+
+slowTest("the linter finds a string that is cut inside a placeholder, but in tests", async () => {
+  const cut = ["f(`a ${", "  g(b)", "} c`);", "f(`a ${b} ${g(", "  c,", ")}`);", "f(`a ${b", "}`);"];
+  const harmless = ["f(`a ${g(b)} ` +", "  `${c}`);", "f(`a", "${b}", "${`${c}`}", "`);"];
+  const lines = [...cut, ...harmless];
+  expect(await findings("no-cut-template", lines, ["cli", "test", "scripts/tests"]))
+    .toEqual(["cli:2", "cli:4", "cli:7"]);
+  expect(await findings("no-cut-template", lines, ["cli"], "a_test.ts")).toEqual([]);
+});
