@@ -132,7 +132,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The data of {{ $labels.instance }} differs from the digests of its txns"
-          description: "Run `zoon doctor -s HOSTS`. The leader or the majority may be the wrong side, so save a backup of each side, and compare them with `zoon diff`: see `zoon guide damage`."
+          description: "Run `zoon doctor -s HOSTS`. The leader or the majority may be the wrong side, so save a backup of each side, and compare them with `zoon diff`: see `zoon help guide damage`."
 
       # The metric exists once a znode has used half of its 2^31 numbers.
       - alert: ZooKeeperSequenceNumbersRunOut

@@ -236,7 +236,7 @@ export class DigestAudit {
       expected,
       actual: this.#digest.value,
       remedy:
-        "this server may be the one that is right. Compare the data before you delete any: see zoon guide damage",
+        "this server may be the one that is right. Compare the data before you delete any: see zoon help guide damage",
     });
   }
 }

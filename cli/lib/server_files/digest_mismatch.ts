@@ -11,7 +11,7 @@ export function describeDigestMismatch(
   return {
     seen: `the data can be loaded, but differs from the digest of txn 0x${zxidToHex(contradiction.zxid)}`,
     advice:
-      'the digest may be what is wrong, so delete nothing: see "A digest mismatch" in zoon guide damage',
+      'the digest may be what is wrong, so delete nothing: see "A digest mismatch" in zoon help guide damage',
   };
 }
 

@@ -5,7 +5,7 @@
 import type { Finding } from "./finding.ts";
 import type { ServerEvidence } from "./server_evidence.ts";
 
-const guide = 'see "A digest mismatch" in zoon guide damage';
+const guide = 'see "A digest mismatch" in zoon help guide damage';
 
 export function findDigestMismatches(servers: readonly ServerEvidence[]): Finding[] {
   const { standalone = [], members = [] } = Object.groupBy(
