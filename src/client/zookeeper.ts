@@ -68,7 +68,10 @@ export interface ZooKeeper extends AsyncDisposable {
   /** The prefix that is added to all paths; "" for none. */
   readonly chroot: string;
 
-  /** Calls `listener` at every change of state. @returns A function that removes it. */
+  /**
+   * Calls `listener` at every change of state.
+   * @returns A function that removes it.
+   */
   onState(listener: (change: StateChange) => void): () => void;
   /**
    * Resolves when a server serves the session.
@@ -88,14 +91,27 @@ export interface ZooKeeper extends AsyncDisposable {
    * Creates a znode.
    *
    * @param data Null by default.
-   * @throws {NodeExistsError} @throws {NoNodeError} The parent is missing. @throws {InvalidAclError}
+   * @throws {NodeExistsError}
+   * @throws {NoNodeError} The parent is missing.
+   * @throws {InvalidAclError}
    */
   create(path: string, data?: DataInput, options?: CreateOptions): Promise<Created>;
-  /** Deletes a znode. @throws {NoNodeError} @throws {BadVersionError} @throws {NotEmptyError} */
+  /**
+   * Deletes a znode.
+   * @throws {NoNodeError}
+   * @throws {BadVersionError}
+   * @throws {NotEmptyError}
+   */
   delete(path: string, version?: number): Promise<void>;
-  /** With `{ recursive: true }`, deletes a znode and its descendants. @throws {NoNodeError} */
+  /**
+   * With `{ recursive: true }`, deletes a znode and its descendants.
+   * @throws {NoNodeError}
+   */
   delete(path: string, options: DeleteOptions): Promise<void>;
-  /** Looks for a znode. @returns Its Stat, or null if it does not exist. A watch is set in both cases. */
+  /**
+   * Looks for a znode.
+   * @returns Its Stat, or null if it does not exist. A watch is set in both cases.
+   */
   exists(path: string, options?: WatchOption): Promise<Stat | null>;
   /**
    * Reads a znode.
@@ -105,18 +121,30 @@ export interface ZooKeeper extends AsyncDisposable {
    * @example const { port } = (await zk.getData("/config")).json<{ port: number }>();
    */
   getData(path: string, options?: WatchOption): Promise<NodeContent>;
-  /** Replaces a znode's data. @throws {NoNodeError} @throws {BadVersionError} */
+  /**
+   * Replaces a znode's data.
+   * @throws {NoNodeError}
+   * @throws {BadVersionError}
+   */
   setData(path: string, data: DataInput, version?: number): Promise<Stat>;
-  /** Reads a znode's ACL; needs READ or ADMIN. @throws {NoNodeError} */
+  /**
+   * Reads a znode's ACL; needs READ or ADMIN.
+   * @throws {NoNodeError}
+   */
   getAcl(path: string): Promise<NodeAcl>;
   /**
    * Replaces a znode's ACL.
    *
    * @param version Compared with the Stat's `aversion`.
-   * @throws {InvalidAclError} @throws {BadVersionError} @throws {NoNodeError}
+   * @throws {InvalidAclError}
+   * @throws {BadVersionError}
+   * @throws {NoNodeError}
    */
   setAcl(path: string, acl: readonly Acl[], version?: number): Promise<Stat>;
-  /** Lists a znode's children. @throws {NoNodeError} No watch is set then. */
+  /**
+   * Lists a znode's children.
+   * @throws {NoNodeError} No watch is set then.
+   */
   getChildren(path: string, options?: WatchOption): Promise<NodeChildren>;
   /**
    * Waits until this session's server has applied all that was committed when the leader got this request.
@@ -124,7 +152,10 @@ export interface ZooKeeper extends AsyncDisposable {
   sync(path?: string): Promise<void>;
   /** Lists this session's ephemeral znodes whose paths begin with `prefix`. The chroot is not applied. */
   getEphemerals(prefix?: string): Promise<string[]>;
-  /** Counts a znode's descendants. @throws {NoNodeError} */
+  /**
+   * Counts a znode's descendants.
+   * @throws {NoNodeError}
+   */
   getAllChildrenNumber(path: string): Promise<number>;
   /** Reads the ids of this client, as the server knows them. */
   whoAmI(): Promise<Identity[]>;
@@ -157,7 +188,10 @@ export interface ZooKeeper extends AsyncDisposable {
    * @example for await (const event of await zk.watch("/a", { recursive: true })) console.log(event.path);
    */
   watch(path: string, options?: { readonly recursive?: boolean | undefined }): Promise<WatchStream>;
-  /** Removes watches; their listeners get a last `…WatchRemoved` event. @throws {NoWatcherError} */
+  /**
+   * Removes watches; their listeners get a last `…WatchRemoved` event.
+   * @throws {NoWatcherError}
+   */
   removeWatches(path: string, type?: WatcherType, options?: RemoveWatchesOptions): Promise<void>;
 
   /**

@@ -46,7 +46,10 @@ export class Barrier extends Recipe {
     });
   }
 
-  /** Waits until the barrier is removed. Returns at once if there is none. @throws {WaitTimeoutError} */
+  /**
+   * Waits until the barrier is removed. Returns at once if there is none.
+   * @throws {WaitTimeoutError}
+   */
   wait(options: WaitOptions = {}): Promise<void> {
     return this.within(
       "barrier",

@@ -102,7 +102,8 @@ export class Cache implements AsyncDisposable {
    * Reads a subtree. Resolves when all of it is read. A missing znode is an empty subtree.
    *
    * @param source A client; or `Sessions`, so that the cache outlives its session.
-   * @throws {WaitTimeoutError} @throws {ZkError} The session has ended, or `path` itself may not be read.
+   * @throws {WaitTimeoutError}
+   * @throws {ZkError} The session has ended, or `path` itself may not be read.
    */
   static async open(source: SessionSource, path: string, options: WaitOptions = {}): Promise<Cache> {
     checkRecipe("cache", { source, path, isLasting: true });
@@ -160,7 +161,9 @@ export class Cache implements AsyncDisposable {
   /**
    * Resolves when the cache has all that was committed before the call.
    *
-   * @throws {ConnectionLossError} @throws {SessionExpiredError} @throws {WaitTimeoutError}
+   * @throws {ConnectionLossError}
+   * @throws {SessionExpiredError}
+   * @throws {WaitTimeoutError}
    */
   sync(options: WaitOptions = {}): Promise<void> {
     return withDeadline(this.#session.clock, options, "cache", this.path, async () => {
@@ -172,7 +175,8 @@ export class Cache implements AsyncDisposable {
   /**
    * Resolves when {@linkcode isCurrent} is true.
    *
-   * @throws {ZkError} The session has ended, or the cache was closed. @throws {WaitTimeoutError}
+   * @throws {ZkError} The session has ended, or the cache was closed.
+   * @throws {WaitTimeoutError}
    */
   whenCurrent(options: WaitOptions = {}): Promise<void> {
     if (this.isCurrent) return Promise.resolve();

@@ -44,7 +44,10 @@ export class Counter extends Recipe {
     this.#format = options.format ?? "text";
   }
 
-  /** @throws {InvalidDataError} If the znode does not hold a number. @throws {WaitTimeoutError} */
+  /**
+   * @throws {InvalidDataError} If the znode does not hold a number.
+   * @throws {WaitTimeoutError}
+   */
   get(options: WaitOptions = {}): Promise<number> {
     return this.within("get", options, async (session) => (await this.#read(session)).value);
   }

@@ -13,7 +13,8 @@ import { isFunction } from "../client/arguments.ts";
  * @param work Its `signal` aborts when the session has expired or its login is refused, and when
  *   `options.signal` aborts. The next session begins when `work` has ended.
  * @returns The result of `work`, if its session was alive at the end.
- * @throws The error of `work`, if its session was alive at the end. @throws The reason of `options.signal`.
+ * @throws The error of `work`, if its session was alive at the end.
+ * @throws The reason of `options.signal`.
  * @throws {AuthFailedError} A server refused the credentials.
  * @example
  * ```ts

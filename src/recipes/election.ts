@@ -118,7 +118,8 @@ export class Election {
    *
    * @returns The result of `lead`, if it was still the leader at the end.
    * @throws The error of `lead`, if it was still the leader at the end.
-   * @throws The reason of `signal`. @throws {ZkError} The session has ended.
+   * @throws The reason of `signal`.
+   * @throws {ZkError} The session has ended.
    */
   async run<T>(
     lead: (term: Lock) => T | Promise<T>,
@@ -129,7 +130,10 @@ export class Election {
     return await retryUnderLock(() => this.campaign({ signal }), lead, signal);
   }
 
-  /** @returns All candidates, the leader first. @throws {WaitTimeoutError} */
+  /**
+   * @returns All candidates, the leader first.
+   * @throws {WaitTimeoutError}
+   */
   candidates(options: WaitOptions = {}): Promise<Candidate[]> {
     const list = () =>
       retryAcrossSessions(this.#source, async (session) => {

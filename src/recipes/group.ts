@@ -22,7 +22,10 @@ export interface Membership extends AsyncDisposable {
   readonly id: string;
   /** Aborts when the session ends and no new one follows, or another client has joined under this id. */
   readonly signal: AbortSignal;
-  /** Replaces this member's `data`. @throws {LockLostError} If another client has joined under this id. */
+  /**
+   * Replaces this member's `data`.
+   * @throws {LockLostError} If another client has joined under this id.
+   */
   update(data: DataInput, options?: WaitOptions): Promise<void>;
   /** Leaves the group. Never rejects. */
   leave(): Promise<void>;
@@ -75,7 +78,10 @@ export class Group extends Recipe<SessionSource> {
     };
   }
 
-  /** @returns The current members that this client may read, by id. @throws {WaitTimeoutError} */
+  /**
+   * @returns The current members that this client may read, by id.
+   * @throws {WaitTimeoutError}
+   */
   members(options: WaitOptions = {}): Promise<Member[]> {
     return this.within("list", options, () =>
       retryAcrossSessions(this.source, async (session) => {

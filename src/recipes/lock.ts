@@ -142,7 +142,10 @@ export abstract class Lockable {
 
   /** Whether the lock is shared with others on the same path. */
   protected abstract get claim(): Claim;
-  /** Acquires the lock. @returns Null if the lock is not free and `waits` is false. */
+  /**
+   * Acquires the lock.
+   * @returns Null if the lock is not free and `waits` is false.
+   */
   protected abstract take(options: WaitOptions, waits: boolean): Promise<Lock | null>;
 
   /** @returns The locks that count as held within `run()`. */

@@ -107,7 +107,10 @@ export class Queue extends Recipe {
     });
   }
 
-  /** Waits for an item. @throws {WaitTimeoutError} If no item arrives within `timeoutMs`. */
+  /**
+   * Waits for an item.
+   * @throws {WaitTimeoutError} If no item arrives within `timeoutMs`.
+   */
   async take(options: WaitOptions = {}): Promise<QueueItem> {
     const session = RecipeSession.of(this.source);
     const rest = trackRemainingWait(session.clock, options);
@@ -146,7 +149,10 @@ export class Queue extends Recipe {
     }
   }
 
-  /** @returns The number of items, including those that clients work on. @throws {WaitTimeoutError} */
+  /**
+   * @returns The number of items, including those that clients work on.
+   * @throws {WaitTimeoutError}
+   */
   size(options: WaitOptions = {}): Promise<number> {
     return this.within("size", options, async (session) => (await session.children(this.#entries)).length);
   }

@@ -167,13 +167,19 @@ export class Services extends Recipe<SessionSource> {
     };
   }
 
-  /** @returns Names of all services that have been registered, sorted. @throws {WaitTimeoutError} */
+  /**
+   * @returns Names of all services that have been registered, sorted.
+   * @throws {WaitTimeoutError}
+   */
   names(options: WaitOptions = {}): Promise<string[]> {
     const list = async (session: RecipeSession) => (await session.syncAndListChildren(this.path)).sort();
     return this.within("list", options, () => retryAcrossSessions(this.source, list));
   }
 
-  /** Watches the instances of a service. There may be none at first. @throws {WaitTimeoutError} */
+  /**
+   * Watches the instances of a service. There may be none at first.
+   * @throws {WaitTimeoutError}
+   */
   async discover(
     name: string,
     options: WaitOptions & { readonly strategy?: PickStrategy | undefined } = {},
