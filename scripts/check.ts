@@ -1,5 +1,5 @@
 #!/usr/bin/env bun
-/** Every check that reads the sources without running them: format, lint, types, import layers, mutations. */
+/** Every check that reads the sources without running them: format, lint, types, imports, tags, mutations. */
 import { entryPoints } from "./layers.ts";
 import { bin, tsc } from "../packaging/repository.ts";
 import { makeScriptSuite, runSuites, type Suite } from "../test/kit/suites.ts";
@@ -14,6 +14,7 @@ export function listChecks(): Suite[] {
     // A put-back bug that no longer fits the sources would silently prove nothing.
     makeScriptSuite("mutations", "test/mutations/main.ts --check"),
     makeScriptSuite("layers", "scripts/layers.ts"),
+    makeScriptSuite("tags", "scripts/doc_tags.ts"),
     // The client must load in Deno, too, which is stricter about type imports.
     { name: "deno", command: [bin("deno"), "check", "--quiet", ...entryPoints, "scripts/lint_plugin.ts"] },
   ];
@@ -33,6 +34,7 @@ const help = `Usage: npm run check [-- NAME…]
   web         tsc, for the console's page
   mutations   the bugs of test/mutations/ still fit the sources
   layers      imports follow the rules of scripts/layers.ts
+  tags        deno doc shows each tag of the library's comments as a tag
   deno        the package's types in Deno
 
 Without a name it runs all of them.`;
