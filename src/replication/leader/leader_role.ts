@@ -32,6 +32,20 @@ import { RefusedWrites } from "./refused_writes.ts";
 
 const noBody = new JuteReader();
 
+type WriteState =
+  /** Writes become proposals. */
+  | "proposing"
+  /**
+   * The disk refused txns of a standalone server. A new write would be checked against a state that contains
+   * them, so it fails with SYSTEMERROR.
+   */
+  | "rollingBack"
+  /**
+   * The disk refused txns that followers may have. Only the next leader can decide about those, so this
+   * leadership ends. New writes stay pending for the next leader, and acks are ignored.
+   */
+  | "steppingDown";
+
 /**
  * The role of a leader, and of a standalone server, which is the leader of an ensemble of one.
  *
@@ -43,6 +57,16 @@ const noBody = new JuteReader();
  * 4. {@link commit}: a quorum of disks has it; the learners are told at once.
  * 5. `#apply`: the tree shows it and the client is answered: `applied <= committed`. The leader's own disk
  *    need not be in that quorum.
+ *
+ * The write path is in one of three states ({@link WriteState}):
+ *
+ * | from        | event                                        | to                     |
+ * | ----------- | -------------------------------------------- | ---------------------- |
+ * | proposing   | {@link onRefused} at a standalone server     | rollingBack            |
+ * | rollingBack | `#onAllApplied`: all older txns are applied  | proposing              |
+ * | proposing   | {@link onRefused} at a leader of an ensemble | steppingDown, for good |
+ *
+ * A leadership that ends for another reason, such as the end of its zxids (`#isEnding`), keeps its state.
  *
  * Bound: limits.proposalsOutstandingMax.
  */
@@ -77,16 +101,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** True if the disk refused the last txn. Only the first refusal is logged. */
   #isDiskFull = false;
   readonly #refused: RefusedWrites;
-  /**
-   * The disk refused txns of a standalone server. New ones would be checked against a state that contains
-   * them, so there are none until all older ones are applied.
-   */
-  #isRollingBack = false;
-  /**
-   * The disk refused txns that followers may have. Only the next leader can decide about those, so this
-   * leadership ends.
-   */
-  #isSteppingDown = false;
+  #state: WriteState = "proposing";
 
   constructor(options: LeaderRoleOptions) {
     this.#options = options;
@@ -153,7 +168,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const { preparation, host, metrics } = this.#options;
     // Leave the write pending: the next leader will handle it.
     if (this.#isEnding()) return ErrorCode.ok;
-    if (this.#isRollingBack) return ErrorCode.systemError;
+    if (this.#state === "rollingBack") return ErrorCode.systemError;
     if (this.#proposals.length >= limits.proposalsOutstandingMax) return ErrorCode.throttledOp;
     const session = connection.session!;
     // After a leader change, a session has no owner until its client sends a request.
@@ -179,7 +194,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const { preparation, host } = this.#options;
     const { sessionId, session, cxid, op, body, from } = request;
     if (this.#isEnding()) return;
-    if (this.#isRollingBack) {
+    if (this.#state === "rollingBack") {
       this.#refused.add(request);
       return;
     }
@@ -207,7 +222,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   createForwardedSession(sessionId: SessionId, timeoutMs: number, from: unknown): void {
     const { host, preparation } = this.#options;
     if (this.#isEnding()) return;
-    if (this.#isRollingBack) {
+    if (this.#state === "rollingBack") {
       return host.workers?.onRefused(from, { sessionId, cxid: 0, error: ErrorCode.systemError });
     }
     // A session that is created after its closeSession would never end.
@@ -366,14 +381,14 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   onDurable(zxid: Zxid): void {
-    if (this.#isSteppingDown) return;
+    if (this.#state === "steppingDown") return;
     this.#isDiskFull = false;
     this.#onAck(this.#options.serverId, zxid);
   }
 
   /** Called when a learner acks that all txns up to `zxid` are durable on its disk. */
   onLearnerAck(from: ServerId, zxid: Zxid): void {
-    if (!this.#isSteppingDown) this.#onAck(from, zxid);
+    if (this.#state !== "steppingDown") this.#onAck(from, zxid);
   }
 
   /** Called when a learner has resynchronized. It has no txns after `zxid`, even if it acked them earlier. */
@@ -422,12 +437,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#batchCount = 0;
     this.#batching = new ProposalBatching();
     if (learners !== null) {
-      this.#isSteppingDown = true;
+      this.#state = "steppingDown";
       return learners.stepDown(`the disk does not take writes (${error.code})`);
     }
     commits.onRefused(firstZxid);
     for (const proposal of refused.reverse()) this.#refused.add(proposal);
-    this.#isRollingBack = true;
+    this.#state = "rollingBack";
     if (this.#proposals.length === 0) this.#onAllApplied();
   }
 
@@ -451,7 +466,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   #mayPropose(): boolean {
-    return !this.#isRollingBack && this.#proposals.length < limits.proposalsOutstandingMax &&
+    return this.#state === "proposing" && this.#proposals.length < limits.proposalsOutstandingMax &&
       !this.#isEnding();
   }
 
@@ -461,7 +476,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    */
   #isEnding(): boolean {
     const { learners, commits, zxidCounterMax } = this.#options;
-    if (this.#isSteppingDown) return true;
+    if (this.#state === "steppingDown") return true;
     if (learners === null || counterOf(commits.lastProposed) < zxidCounterMax) return false;
     learners.stepDown("the epoch has no zxids left");
     return true;
@@ -560,8 +575,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   #onAllApplied(): void {
-    if (!this.#isRollingBack) return;
-    this.#isRollingBack = false;
+    if (this.#state !== "rollingBack") return;
+    this.#state = "proposing";
     this.#options.preparation.forgetAfter(this.lastCommitted);
     this.#refused.answer();
     this.#answerReconnects(Infinity);
