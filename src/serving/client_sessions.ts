@@ -5,6 +5,7 @@ import { looksLikeTtl } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { type SessionId, sessionIdToHex, sessionPassword } from "../protocol/session_id.ts";
+import { isSessionOwner, type LearnerId, type SessionOwner } from "../session/session_owner.ts";
 import { type Session, SessionTracker } from "../session/session_tracker.ts";
 import { Alarm } from "./alarm.ts";
 import type { ClientHubOptions } from "./client_hub_options.ts";
@@ -12,7 +13,7 @@ import { makeInternalSync } from "./client_request.ts";
 import { Connection } from "./connection.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
 import type { Role } from "./role.ts";
-import { isSessionOwner, type SessionClaimant } from "./session_claimant.ts";
+import type { SessionClaimant } from "./session_claimant.ts";
 
 /**
  * Sessions expire in batches of this size, with this pause between them. Expiring 10,000 at once would block
@@ -20,12 +21,6 @@ import { isSessionOwner, type SessionClaimant } from "./session_claimant.ts";
  */
 const expiriesAtOnceMax = 500;
 const expiryPauseMs = 2;
-
-/**
- * Owner of a session whose client disconnected. Not null: null means unclaimed, and a late write from the
- * previous server would claim it.
- */
-const disconnected = {};
 
 /** The sessions of a server's clients: opens them, finds their connection, and ends them. */
 export class ClientSessions {
@@ -177,17 +172,17 @@ export class ClientSessions {
    * At the leader: the session belongs to `owner` from now on. If its client had a connection to this server,
    * that is closed.
    */
-  move(session: Session, timeoutMs: number, owner: unknown): void {
+  move(session: Session, timeoutMs: number, owner: SessionOwner | LearnerId): void {
     this.global.setTimeout(session, timeoutMs, this.#turn.nowMs);
     this.#detach(session, owner);
     session.owner = owner;
   }
 
-  #detach(session: Session, nextOwner: unknown): void {
+  #detach(session: Session, nextOwner: SessionOwner | LearnerId): void {
     const { owner } = session;
     if (owner === nextOwner || !isSessionOwner(owner)) return;
     owner.onSessionTaken(session);
-    session.owner = disconnected;
+    session.owner = "disconnected";
   }
 
   #attach(claimant: SessionClaimant, session: Session): void {
@@ -294,7 +289,7 @@ export class ClientSessions {
   }
 
   onDisconnected(connection: Connection): void {
-    if (connection.session?.owner === connection) connection.session.owner = disconnected;
+    if (connection.session?.owner === connection) connection.session.owner = "disconnected";
   }
 
   /** The disk refused the createSession txn. */

@@ -20,6 +20,7 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import { noSession, type SessionId, sessionPassword } from "../protocol/session_id.ts";
 import type { EventType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import type { SessionOwner } from "../session/session_owner.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import type { AskedWatch, Watcher, WatcherPaths, WatchManager } from "../watch/watch_manager.ts";
@@ -30,7 +31,7 @@ import { ConnectionMemory } from "./connection_memory.ts";
 import { ConnectionOutput } from "./connection_output.ts";
 import { ConnectionRequests } from "./connection_requests.ts";
 import { ConnectionStats } from "./connection_stats.ts";
-import type { SessionClaimant, SessionOwner, SyncClaimant } from "./session_claimant.ts";
+import type { SessionClaimant, SyncClaimant } from "./session_claimant.ts";
 import { TimeSlice } from "./time_slice.ts";
 import { LongRequest } from "./long_read.ts";
 

@@ -7,6 +7,7 @@ import type { WriteOp } from "../pipeline/op.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { ConfigZnode, RefusedRequest } from "../protocol/worker_packet.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import type { Forwarder } from "../session/session_owner.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { ClientRequest } from "./client_request.ts";
 import type { Connection } from "./connection.ts";
@@ -24,7 +25,7 @@ export interface HubWorkers {
   /** The txn `bytes[start, end)` was applied. The bytes are valid during the call only. */
   onApplied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void;
   /** The disk refused a request that a worker forwarded, so no txn follows. */
-  onRefused(from: unknown, request: RefusedRequest): void;
+  onRefused(from: Forwarder, request: RefusedRequest): void;
   /** The server serves clients in this role from now on. */
   onServing(role: Role): void;
   /**

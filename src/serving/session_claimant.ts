@@ -1,18 +1,10 @@
 import type { AuthId } from "../protocol/acl.ts";
 import type { SessionId } from "../protocol/session_id.ts";
+import type { SessionOwner } from "../session/session_owner.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { ClientRequest } from "./client_request.ts";
 
-/** Owner of a session at this server: its client's connection, or the worker process with that connection. */
-export interface SessionOwner {
-  /** The client has moved the session to another connection. Closes this one. */
-  onSessionTaken(session: Session): void;
-}
-
-/** @returns True if the owner is at this server. A leader also records learners as owners. */
-export function isSessionOwner(owner: unknown): owner is SessionOwner {
-  return typeof owner === "object" && owner !== null && "onSessionTaken" in owner;
-}
+export type { SessionOwner };
 
 /**
  * A client that wants to continue its session: its connection, or the worker process with that connection.

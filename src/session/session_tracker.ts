@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { type SessionId, sessionIdHalves } from "../protocol/session_id.ts";
+import type { LearnerId, SessionOwner } from "./session_owner.ts";
 
 /** A session on one server. Its connection keeps this object, so that a request needs no lookup. */
 export class Session {
@@ -27,10 +28,12 @@ export class Session {
    */
   refusesLargeReplies = false;
   /**
-   * The connection or server that the client uses now; null while it is unknown. Writes from elsewhere get
-   * SESSIONMOVED.
+   * The connection or server that the client uses now. Writes from elsewhere get SESSIONMOVED.
+   *
+   * Null means unclaimed: the next write claims the session. So a session whose client has left is
+   * "disconnected" instead, or a late write from the previous server would claim it.
    */
-  owner: unknown = null;
+  owner: SessionOwner | LearnerId | "disconnected" | null = null;
   /** The txn that marks the move to {@link owner}; -1 for none. It may not be committed yet. */
   moveZxid = -1;
   /** The zxid of the session's newest proposal. Set only at the leader. */

@@ -27,9 +27,11 @@ export function leaderBench(settings: readonly string[] = []): HubBench {
   return new HubBench([...members, ...settings]);
 }
 
+const secondServerId = 2;
+
 /** The second of three servers. {@link becomeLearner} gives it its role. */
 export function secondServer(settings: readonly string[] = []): HubBench {
-  return new HubBench([...members, ...settings], 2);
+  return new HubBench([...members, ...settings], secondServerId);
 }
 
 /** Ends the role of the second server and makes it a learner. Default: a follower whose log keeps nothing. */
@@ -168,7 +170,7 @@ export class LearnerBench {
       this.#requests.push(() => {
         const session = hub.clients.global.get(id);
         const isValid = session !== undefined && !session.closing;
-        if (isValid) session.owner = this;
+        if (isValid) session.owner = secondServerId;
         this.#role.sessions.onRevalidated(id, isValid);
       });
       return;
@@ -183,7 +185,7 @@ export class LearnerBench {
     this.sent.push(`REQUEST ${code}`);
     if (code === OpCode.createSession) {
       const timeoutMs = data.int();
-      this.#requests.push(() => role.createForwardedSession(sessionId, timeoutMs, this));
+      this.#requests.push(() => role.createForwardedSession(sessionId, timeoutMs, secondServerId));
       return;
     }
     if (code === OpCode.sync) {
@@ -194,7 +196,7 @@ export class LearnerBench {
     const authIds = packet.authIds();
     this.#requests.push(() =>
       role.submitForwarded({
-        from: this,
+        from: secondServerId,
         sessionId,
         session: hub.clients.global.get(sessionId) ?? null,
         mayBeLocal: true,

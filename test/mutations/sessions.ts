@@ -170,7 +170,7 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a late write of the previous server claims the session of a disconnected client",
     file: "src/serving/client_sessions.ts",
-    from: "connection.session.owner = disconnected;",
+    from: 'connection.session.owner = "disconnected";',
     to: "connection.session.owner = null;",
     noticedBy: ["test/unit/replication/leader_role_test.ts"],
   },

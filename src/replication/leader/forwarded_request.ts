@@ -10,12 +10,12 @@ import { ofGlobalSession, type QuorumPacket } from "../../protocol/quorum_packet
 import { containerOwner, noSession, type SessionId } from "../../protocol/session_id.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { needsGlobalSession } from "../../serving/client_sessions.ts";
+import type { Forwarder } from "../../session/session_owner.ts";
 import type { Session, SessionTracker } from "../../session/session_tracker.ts";
 
 /** A client's request that a learner forwarded (REQUEST). */
 export interface ForwardedRequest {
-  /** The learner or worker that forwarded the request. It owns the sessions of its clients. */
-  readonly from: unknown;
+  readonly from: Forwarder;
   readonly sessionId: SessionId;
   /** The global session with id `sessionId`; null if there is none. */
   readonly session: Session | null;
@@ -38,7 +38,7 @@ export interface ForwardedRequest {
  * @throws {JuteError} If the packet or its ids cannot be decoded.
  */
 export function decodeForwardedRequest(
-  from: unknown,
+  from: Forwarder,
   packet: QuorumPacket,
   sessions: SessionTracker,
 ): ForwardedRequest {

@@ -20,6 +20,7 @@ import type { Connection } from "../../serving/connection.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
 import type { Role } from "../../serving/role.ts";
 import type { SessionClaimant, SyncClaimant } from "../../serving/session_claimant.ts";
+import type { Forwarder, LearnerId, SessionOwner } from "../../session/session_owner.ts";
 import { listClosingIds, type Session } from "../../session/session_tracker.ts";
 import type { Database } from "../../storage/database.ts";
 import { ApplySlices } from "../apply_slices.ts";
@@ -177,12 +178,15 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     preparation.prepare(op, connection, request.xid, body, host.turn.wallMs);
     const { quotaExceededAt } = preparation;
     if (quotaExceededAt !== null) metrics.quotaExceeded.add(quotaExceededAt.split("/")[1], 1);
-    const isClosing = op === closeSession;
-    if (isClosing) session.closing = true;
-    this.#propose(
-      new Proposal(preparation, connection, request, op, isClosing ? session : null, host.turn.nowMs),
-      session,
-    );
+    const proposal = new Proposal(preparation, host.turn.nowMs);
+    proposal.op = op;
+    proposal.client = connection;
+    proposal.request = request;
+    if (op === closeSession) {
+      session.closing = true;
+      proposal.session = session;
+    }
+    this.#propose(proposal, session);
     return ErrorCode.ok;
   }
 
@@ -210,16 +214,18 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       }
     }
     if (error !== ErrorCode.ok) preparation.prepareError(sessionId, cxid, error, host.turn.wallMs);
-    const isClosing = op === closeSession && error === ErrorCode.ok;
-    if (isClosing) session!.closing = true;
-    this.#propose(
-      new Proposal(preparation, null, null, op, isClosing ? session : null, host.turn.nowMs, from),
-      session,
-    );
+    const proposal = new Proposal(preparation, host.turn.nowMs);
+    proposal.op = op;
+    proposal.from = from;
+    if (op === closeSession && error === ErrorCode.ok) {
+      session!.closing = true;
+      proposal.session = session;
+    }
+    this.#propose(proposal, session);
   }
 
   /** Proposes the session of a learner's client. */
-  createForwardedSession(sessionId: SessionId, timeoutMs: number, from: unknown): void {
+  createForwardedSession(sessionId: SessionId, timeoutMs: number, from: Forwarder): void {
     const { host, preparation } = this.#options;
     if (this.#isEnding()) return;
     if (this.#state === "rollingBack") {
@@ -228,7 +234,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     // A session that is created after its closeSession would never end.
     if (!isSessionId(sessionId) || host.clients.global.get(sessionId)?.closing === true) {
       preparation.prepareError(sessionId, 0, ErrorCode.sessionExpired, host.turn.wallMs);
-      return this.#propose(new Proposal(preparation, null, null, null, null, host.turn.nowMs));
+      return this.#propose(new Proposal(preparation, host.turn.nowMs));
     }
     const session = host.clients.global.add(sessionId, timeoutMs, host.turn.nowMs);
     session.owner = from;
@@ -257,7 +263,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const { preparation, host: { turn } } = this.#options;
     turn.begin();
     preparation.prepareError(noSession, 0, ErrorCode.unimplemented, turn.wallMs);
-    this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs));
+    this.#propose(new Proposal(preparation, turn.nowMs));
   }
 
   /**
@@ -298,20 +304,20 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    *
    * @returns Null if this leader proposes nothing more.
    */
-  moveSession(session: Session, timeoutMs: number, owner: unknown): Move | null {
+  moveSession(session: Session, timeoutMs: number, owner: SessionOwner | LearnerId): Move | null {
     const { preparation, tree, learners, host: { clients, turn } } = this.#options;
     // A client's leases rely on its granted timeout, so the next leader must know if the timeout grew.
     if (timeoutMs > session.recordedTimeoutMs && !this.#isEnding()) {
       session.recordedTimeoutMs = timeoutMs;
       preparation.prepareCreateSession(session.id, timeoutMs, turn.wallMs);
-      this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs), session);
+      this.#propose(new Proposal(preparation, turn.nowMs), session);
     }
     if (this.#isEnding()) return null;
     const hasTxnInFlight = session.lastZxid > tree.lastProcessedZxid;
     clients.move(session, timeoutMs, owner);
     turn.continue();
     preparation.prepareError(session.id, moveMarkCxid, ErrorCode.sessionMoved, turn.wallMs);
-    this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs), session);
+    this.#propose(new Proposal(preparation, turn.nowMs), session);
     const zxid = session.moveZxid = this.lastProposed;
     learners!.confirmAfterPause();
     if (hasTxnInFlight || this.#pauses > 0) return { zxid, round: null };
@@ -482,10 +488,18 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return true;
   }
 
-  #proposeCreateSession(session: Session, connection: Connection | null, from: unknown = null): void {
+  #proposeCreateSession(
+    session: Session,
+    connection: Connection | null,
+    from: Forwarder | null = null,
+  ): void {
     const { preparation, host } = this.#options;
     preparation.prepareCreateSession(session.id, session.timeoutMs, host.turn.wallMs);
-    this.#propose(new Proposal(preparation, connection, null, null, session, host.turn.nowMs, from));
+    const proposal = new Proposal(preparation, host.turn.nowMs);
+    proposal.session = session;
+    proposal.client = connection;
+    proposal.from = from;
+    this.#propose(proposal);
   }
 
   #proposeInternalWrite(
@@ -497,7 +511,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (!this.#mayPropose()) return false;
     const { preparation, host } = this.#options;
     preparation.prepare(op, { sessionId, authIds: [] }, 0, body, host.turn.wallMs);
-    this.#propose(new Proposal(preparation, null, null, op, session, host.turn.nowMs));
+    const proposal = new Proposal(preparation, host.turn.nowMs);
+    proposal.op = op;
+    proposal.session = session;
+    this.#propose(proposal);
     return true;
   }
 

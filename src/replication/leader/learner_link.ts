@@ -11,6 +11,7 @@ import {
 } from "../../protocol/quorum_packet.ts";
 import type { SessionId } from "../../protocol/session_id.ts";
 import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import type { LearnerId } from "../../session/session_owner.ts";
 import { onActiveSessions } from "../learner/learner_sessions.ts";
 import type { QuorumLink, QuorumLinkEffects } from "../quorum_link.ts";
 import type { LeaderPeer } from "./leader_peer.ts";
@@ -60,7 +61,7 @@ export class LearnerLink implements QuorumLinkEffects {
    * Owns the sessions of the learner's clients. It outlasts this link, as the learner may come back with its
    * clients.
    */
-  get sessionOwner(): unknown {
+  get sessionOwner(): LearnerId {
     return this.progress.serverId >= 0 ? this.progress.serverId : this;
   }
 

@@ -122,7 +122,7 @@ test("a late write from a session's previous server is refused, also after its c
   createBody("/late")(body);
   bench.hub.turn.begin();
   bench.role.submitForwarded({
-    from: "a follower",
+    from: 2,
     sessionId: session.id,
     session,
     mayBeLocal: false,

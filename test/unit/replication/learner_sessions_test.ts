@@ -72,7 +72,7 @@ describe("a session at a follower", () => {
     const { client, id } = connect(bench);
     const session = bench.leader.sessions.get(id)!;
     const owner = session.owner;
-    session.owner = {};
+    session.owner = 3;
     client.request(6, OpCode.create, createBody("/a"));
     bench.deliver();
     session.owner = owner;

@@ -77,8 +77,8 @@ describe("a session", () => {
     const bench = new HubBench();
     const earlier = bench.session();
     const [session] = bench.sessions.sessions();
-    // The connection to the other server, as its leader knows it.
-    session.owner = {};
+    // The other server, as its leader knows it.
+    session.owner = 2;
     earlier.request(1, OpCode.create, createBody("/a"));
     bench.settle();
     expect(bench.tree.store.findPath("/a")).toBe(noZnode);

@@ -159,7 +159,7 @@ describe("a write for a session that the leader does not know", () => {
     const body = new JuteWriter();
     createBody("/x", flags)(body);
     bench.role.submitForwarded({
-      from: {},
+      from: 2,
       sessionId,
       session: null,
       mayBeLocal: true,
