@@ -41,6 +41,8 @@ export interface QueueItem extends AsyncDisposable {
    *
    * @throws {NotHeldError} The item was lost, so another client may process it again.
    * @throws {WaitTimeoutError} No server answered in time. The item may be removed.
+   * @throws {SessionExpiredError} The session has ended. The item may or may not be removed.
+   * @throws {ClientClosedError} The client was closed. The item may or may not be removed.
    */
   done(options?: WaitOptions): Promise<void>;
   /** Returns the item to the queue, unless `done()` was called. */
