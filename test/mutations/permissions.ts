@@ -1,6 +1,7 @@
-import type { Mutation } from "./mutation.ts";
+import { listMutations, type Mutation } from "./mutation.ts";
 
 const access = "src/auth/access.ts";
+const similarIds = "test/unit/auth/similar_ids_test.ts";
 
 /** A request without one of its checks. */
 function unchecked(
@@ -50,6 +51,29 @@ export const permissions: readonly Mutation[] = [
     to: "",
     noticedBy: ["test/unit/auth/access_test.ts"],
   },
+  ...listMutations("src/auth/auth_provider.ts", similarIds, {
+    "an ACL's id matches as a prefix of the client's": ["id === aclId", "id.startsWith(aclId)"],
+    "a client's id matches as a prefix of the ACL's": ["id === aclId", "aclId.startsWith(id)"],
+  }),
+  ...listMutations("src/auth/sasl/sasl_auth.ts", similarIds, {
+    "an ACL's SASL user matches as a prefix": ["id === aclId", "id.startsWith(aclId)"],
+    "each SASL user whose name begins with super is the super user": [
+      'id === "super"',
+      'id.startsWith("super")',
+    ],
+  }),
+  ...listMutations("src/auth/ip_auth.ts", similarIds, {
+    "an ACL's address matches as a prefix of the text": [
+      "const network = parseNetwork(aclId);",
+      "if (id.startsWith(aclId)) return true;\nconst network = parseNetwork(aclId);",
+    ],
+  }),
+  ...listMutations("src/auth/x509_auth.ts", similarIds, {
+    "the super user's subject matches as a prefix": [
+      "own.id === this.#superUser",
+      "own.id.startsWith(this.#superUser!)",
+    ],
+  }),
   {
     bug: "an event tells of a znode that the client may not read",
     file: "src/serving/connection.ts",
