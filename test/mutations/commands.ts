@@ -3,8 +3,14 @@ import { listMutations, type Mutation } from "./mutation.ts";
 const transactions = "test/unit/cli/shell/transactions_test.ts";
 const verdicts = "test/unit/cli/bench/verdicts_test.ts";
 
-/** The shell, the bench, the client's watches and `zoon watch`. */
+/** The shell, the bench, the client's watches, `zoon watch` and `zoon doctor`. */
 export const commands: readonly Mutation[] = [
+  ...listMutations("cli/lib/servers/digest_findings.ts", "test/unit/cli/lib/checks/hash_lists_test.ts", {
+    "doctor takes a shorter list of hashes for another tree": [
+      "known.every(({ digests }) => digests!.has(each)) && ",
+      "",
+    ],
+  }),
   ...listMutations("cli/shell/commands/set.ts", transactions, {
     "set -v is ignored in a transaction": ["call.data, call.flags.version),", "call.data),"],
     "set -s is ignored in a transaction": [
