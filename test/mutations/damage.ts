@@ -211,6 +211,13 @@ export const damage: readonly Mutation[] = [
     noticedBy: ["epoch-of-an-emptied-disk"],
   },
   {
+    bug: "a server forgets in an election that its tree is wrong",
+    file: "src/server/member/member_facts.ts",
+    from: "member.wantsSnapshot",
+    to: "false",
+    noticedBy: ["wrong-tree-stands-back"],
+  },
+  {
     bug: "a server with a wrong tree is a candidate",
     file: "src/server/member/lifecycle.ts",
     from: '    if (hasWrongTree) return "wrong tree";\n',

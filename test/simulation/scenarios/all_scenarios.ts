@@ -71,7 +71,11 @@ import { silentLeaders } from "./silent_leaders.ts";
 import { stalledDisk } from "./stalled_disk.ts";
 import { syncAtADeposedLeader } from "./sync_at_a_deposed_leader.ts";
 import { unnoticedElections } from "./unnoticed_elections.ts";
-import { truncationWithoutASnapshot, wrongTreeAsksAgain } from "./truncation_without_a_snapshot.ts";
+import {
+  truncationWithoutASnapshot,
+  wrongTreeAsksAgain,
+  wrongTreeStandsBack,
+} from "./truncation_without_a_snapshot.ts";
 import { upgradedThenReadOnly } from "./upgraded_then_read_only.ts";
 import { twoDamagedOfThree, weakServersWait } from "./weak_servers_wait.ts";
 import { weightlessAhead } from "./weightless_ahead.ts";
@@ -162,6 +166,7 @@ export const scenarios: readonly Scenario[] = [
   syncAtADeposedLeader,
   truncationWithoutASnapshot,
   wrongTreeAsksAgain,
+  wrongTreeStandsBack,
   twoDamagedOfThree,
   upgradedThenReadOnly,
   weakServersWait,

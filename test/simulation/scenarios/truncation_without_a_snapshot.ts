@@ -1,4 +1,4 @@
-import { imageOf, readImage } from "../operator/machines.ts";
+import { imageOf, readImage, setBack } from "../operator/machines.ts";
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 import { writeSnapshotNow } from "../../kit/log_files.ts";
@@ -53,5 +53,28 @@ export const wrongTreeAsksAgain: Scenario = {
       stage.at(event(old, "receive", "TRUNC"), () => truncations++);
     });
     stage.settle().expect(truncations === 1, `it was told ${truncations} times to truncate its log`);
+  },
+};
+
+/** Rule 8 of docs/internals/eligibility.md. */
+export const wrongTreeStandsBack: Scenario = {
+  name: "wrong-tree-stands-back",
+  summary: "If its leader dies before that, it helps to elect a server with equal data and a lower id",
+  run(trace) {
+    const stage = new Stage({ trace, hasOneHistory: false }).start();
+    const old = deposeWithLateSnapshot(stage);
+    const { leader } = stage;
+    const other = stage.others.find((server) => server !== old)!;
+    const image = imageOf(old);
+    stage.expect(old.id > other.id, "the old leader would lose the election by its id");
+    stage.at(event(old, "receive", "TRUNC"), () => {
+      stage.at(event(old, "receive", "LEADERINFO"), () => leader.kill());
+    });
+    old.start();
+    stage.heal(old).until("the leader's death", () => !leader.isOn);
+    // With its newer data, the other server would win in any case.
+    other.kill();
+    setBack(other, image);
+    stage.start(old, other).expect(stage.leader === other, "the server with the wrong tree leads");
   },
 };
