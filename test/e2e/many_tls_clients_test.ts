@@ -12,9 +12,11 @@ import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { startZoon } from "../kit/zoon.ts";
 import { locateStore } from "../kit/tls_stores.ts";
+import { connectFrame } from "../wire/frames.ts";
 
 const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const tls = { ca: pem("ca.pem"), cert: pem("client.pem"), key: pem("client.pem") };
+const triesMax = 3;
 
 /** Starts a server whose only port for clients requires TLS and a certificate. */
 async function startSecure(flags: string[] = []) {
@@ -48,31 +50,42 @@ test("a client is served while hundreds of others shake hands", async () => {
 });
 
 async function countRepliesAmidHandshakes(zk: ZooKeeper, port: number): Promise<number> {
+  const clients = 500;
   let handshakes = 0;
   /** How many handshakes were over at each reply. */
   const replies: number[] = [];
-  const clients = 500;
-  const sockets = Promise.all(Array.from({ length: clients }, () =>
-    new Promise<Bun.Socket>((done, fail) => {
-      const socket = {
-        data() {},
-        handshake(raw: Bun.Socket) {
-          handshakes++;
-          done(raw);
-        },
-        // On a busy machine, the server may end a handshake after its 10 s.
-        close: (raw: Bun.Socket) => done(raw),
-        connectError: (_raw: Bun.Socket, error: Error) => fail(error),
-      };
-      Bun.connect({ hostname: "127.0.0.1", port, tls, socket }).catch(fail);
-    })));
-  while (Bun.peek.status(sockets) === "pending") {
-    await zk.exists("/");
-    replies.push(handshakes);
+  const sockets: Bun.Socket[] = [];
+  // On a busy machine, the server may end a handshake after its 10 s. That client tries again.
+  for (let tries = 0; tries < triesMax && sockets.length < clients; tries++) {
+    const crowd = Promise.all(Array.from({ length: clients - sockets.length }, async () => {
+      const socket = await openSession(port, () => handshakes++);
+      if (socket !== null) sockets.push(socket);
+    }));
+    while (Bun.peek.status(crowd) === "pending") {
+      await zk.exists("/");
+      replies.push(handshakes);
+    }
+    await crowd;
   }
-  const between = new Set(replies.filter((count) => count > 0 && count < clients));
-  for (const socket of await sockets) socket.terminate();
-  return between.size;
+  expect(sockets.length, `clients that got in within ${triesMax} tries`).toBe(clients);
+  for (const socket of sockets) socket.terminate();
+  return new Set(replies.filter((count) => count > 0 && count < clients)).size;
+}
+
+/** @returns Null if the connection ends before the server has answered the request for a session. */
+function openSession(port: number, onHandshake: () => void): Promise<Bun.Socket | null> {
+  return new Promise((done, fail) => {
+    const socket = {
+      handshake(raw: Bun.Socket) {
+        onHandshake();
+        raw.write(connectFrame());
+      },
+      data: (raw: Bun.Socket) => done(raw),
+      close: () => done(null),
+      connectError: (_raw: Bun.Socket, error: Error) => fail(error),
+    };
+    Bun.connect({ hostname: "127.0.0.1", port, tls, socket }).catch(fail);
+  });
 }
 
 test.skipIf(process.platform !== "linux")(
