@@ -3,7 +3,7 @@
  *
  * A script cleans up when it exits. `bun test` emits no "exit" event, so preload.ts cleans up instead: after
  * each file with `--isolate` or `--parallel`, and otherwise after the last file. A run that is killed, or
- * ends by `--bail`, does not clean up.
+ * ends by `--bail`, leaves that to its watchdog (watchdog.ts).
  */
 
 const steps = new Set<() => void>();

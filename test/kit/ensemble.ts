@@ -13,6 +13,7 @@ import { onCleanUp } from "./clean_up.ts";
 import { buildApacheCommand, type Flavor } from "./server.ts";
 import { makeTempDir } from "./temporary.ts";
 import { until, untilMaxMs } from "./wait.ts";
+import { reportToWatchdog } from "./watchdog.ts";
 import { zoonBinary } from "./zoon.ts";
 import { superCfg } from "../interop/tree_dump.ts";
 
@@ -81,12 +82,16 @@ export class Member extends LocalServer {
   flavor: Flavor;
   binary: string;
   readonly #options: EnsembleOptions;
+  #dropFromWatchdog: (() => void) | undefined;
 
   constructor(place: ServerPlace, flavor: Flavor, options: EnsembleOptions) {
     super(place, {
       command: () => this.#command(),
       hasInput: options.flags?.includes("--faults-by-stdin"),
-      onEnd: (how, sent) => sent ?? this.#died(how),
+      onEnd: (how, sent) => {
+        this.#dropFromWatchdog?.();
+        if (sent === undefined) this.#died(how);
+      },
     });
     this.flavor = flavor;
     this.binary = options.binary ?? process.env[binaryVariable] ?? zoonBinary;
@@ -100,6 +105,11 @@ export class Member extends LocalServer {
   /** Where its txn logs, snapshots and epochs are. */
   get versionDir(): string {
     return join(this.dataDir, "version-2");
+  }
+
+  override start(): void {
+    super.start();
+    if (this.pid !== undefined) this.#dropFromWatchdog = reportToWatchdog(this.pid);
   }
 
   kill(): Promise<void> {

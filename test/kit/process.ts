@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { onCleanUp } from "./clean_up.ts";
 import { makeTempDir } from "./temporary.ts";
 import { until } from "./wait.ts";
+import { reportToWatchdog } from "./watchdog.ts";
 
 /** The result of a process. */
 export interface Finished {
@@ -105,6 +106,11 @@ export class RunningProcess implements AsyncDisposable {
         ? "inherit"
         : [hasInput ? "pipe" : "ignore", ...descriptors ?? ["pipe", "pipe"] as const],
     });
+    if (child.pid !== undefined) {
+      // A group may outlive its leader.
+      if (this.#ownGroup) child.once("close", reportToWatchdog(-child.pid));
+      else child.once("exit", reportToWatchdog(child.pid));
+    }
     for (const descriptor of descriptors ?? []) closeSync(descriptor);
     for (const [index, stream] of [child.stdout, child.stderr].entries()) {
       stream?.setEncoding("utf8").on("data", (text: string) => this.#texts[index] += text);

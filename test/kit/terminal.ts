@@ -2,6 +2,7 @@
 import { onCleanUp } from "./clean_up.ts";
 import { Screen } from "./screen.ts";
 import { within } from "./wait.ts";
+import { reportToWatchdog } from "./watchdog.ts";
 
 /** A program on a terminal. */
 export class TerminalRun {
@@ -33,6 +34,7 @@ export class TerminalRun {
       env: { ...process.env, TERM: "xterm", ...env },
     });
     onCleanUp(() => this.#process.kill("SIGKILL"));
+    void this.#process.exited.then(reportToWatchdog(this.#process.pid));
   }
 
   type(keys: string): void {

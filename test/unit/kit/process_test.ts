@@ -55,6 +55,43 @@ test.each(["test", "test --isolate", "test --parallel=2", "run"])(
   },
 );
 
+test.skipIf(process.platform === "win32").each([
+  ["--bail", "throw new Error()"],
+  ["--bail --parallel=2", "throw new Error()"],
+  ["--isolate", 'process.kill(process.pid, "SIGKILL")'],
+])("bun test %s leaves nothing behind after %s", async (flags, end) => {
+  const file = join(makeTempDir(), "a_test.ts");
+  const importFromKit = (name: string) => `require(${JSON.stringify(join(kit, name))})`;
+  writeFileSync(
+    file,
+    `import { test } from "bun:test";
+    test("one", async () => {
+      const { startProcess } = ${importFromKit("process.ts")};
+      const { makeTempDir } = ${importFromKit("temporary.ts")};
+      const directory = makeTempDir();
+      const script = directory + "/sleep";
+      await Bun.write(script, '#!/bin/sh\\necho $$ >> "$0.pids"; exec sleep 120');
+      require("node:fs").chmodSync(script, 0o755);
+      const paused = startProcess([script]);
+      startProcess(["sh", "-c", '"$0" & wait', script], { ownGroup: true });
+      new (${importFromKit("terminal.ts")}.TerminalRun)(["nohup", script], { columns: 80, cwd: directory });
+      (await ${importFromKit("ensemble.ts")}.createEnsemble(["zoon"], { binary: script })).members[0].start();
+      const pids = await ${importFromKit("wait.ts")}.until("four processes", async () => {
+        const pids = (await Bun.file(script + ".pids").text().catch(() => "")).match(/\\d+/g);
+        return pids?.length === 4 && pids.map(Number);
+      });
+      paused.signal("SIGSTOP");
+      pids.push(startProcess([script]).pid);
+      require("node:fs").writeFileSync(import.meta.path + ".json", JSON.stringify([directory, pids]));
+      ${end};
+    });`,
+  );
+  await runProcess([process.execPath, "test", ...flags.split(" "), file], { cwd: join(kit, "../..") });
+  const [directory, pids] = JSON.parse(readFileSync(`${file}.json`, "utf8"));
+  await until("the processes to end", () => !pids.some(isRunning));
+  await until("the directory to be removed", () => !existsSync(directory));
+});
+
 function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
