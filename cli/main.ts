@@ -1,4 +1,6 @@
 #!/usr/bin/env bun
+// Reads the id of the parent process before any command is loaded.
+import "../src/io/process/parent_process.ts";
 import { addPriority } from "../src/io/process/journal.ts";
 import { changingCommands, isUnknownCommand, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./lib/kit/errors.ts";

@@ -6,6 +6,7 @@
 import { createInterface } from "node:readline";
 import type { ServerEnvironment } from "../server/environment.ts";
 import { CuttableNetwork } from "./network/cuttable_network.ts";
+import { watchParentPipe } from "./process/parent_process.ts";
 import { FsyncDelay } from "./slow_disk.ts";
 
 /** @returns The same environment, with a disk and a peer network whose faults are controlled by stdin. */
@@ -20,7 +21,7 @@ export function withFaultInjection(world: ServerEnvironment): ServerEnvironment 
     isCut = line === "cut";
     peers?.setCut(isCut);
   });
-  process.stdin.unref?.();
+  watchParentPipe();
   return {
     ...world,
     disk: delay.wrapDiskWithDelay(world.disk),

@@ -218,6 +218,16 @@ describe("nodes end with their launcher", () => {
     await again.stop();
   });
 
+  test("even if that is killed while they start", async () => {
+    const run = startZoon(["ensemble", "--json", "--base-port", "0", "--data-dir", makeTempPath()]);
+    // Polling would let the servers get too far.
+    run.child.stdout!.on("data", () => run.out.includes('"node":3') && run.signal("SIGKILL"));
+    const { out } = await run.ended;
+    const pids = new Set(Array.from(out.matchAll(/"pid":(\d+)/g), ([, pid]) => Number(pid)));
+    expect(pids.size).toBe(3);
+    await Promise.all([...pids].map(hasEnded));
+  });
+
   test("and stop before it does on SIGTERM", async () => {
     const ensemble = await launch();
     const pids = [1, 2, 3].map((id) => pidOf(ensemble.dataDir, id));

@@ -106,7 +106,8 @@ class ConsoleProcess {
     const offer = serve?.(directory);
     const command = [...getOwnCommand(), "console", ...flags, "--socket", page, ...offer?.flags ?? []];
     const child = Bun.spawn(command, {
-      stdin: "ignore",
+      // The console ends when this pipe closes.
+      stdin: "pipe",
       stdout: "pipe",
       stderr: "pipe",
     });

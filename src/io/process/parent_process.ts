@@ -2,12 +2,24 @@ import process from "node:process";
 
 const checkMs = 250;
 
+/** Read as early as possible: an orphan gets another parent, which it cannot tell from its first. */
+const parent = process.ppid;
+let isPipeClosed = false;
+
+/**
+ * Counts the end of stdin as the end of the parent, which must keep that pipe open. Unlike the parent's id,
+ * this also shows an end that came before this process ran its first line.
+ */
+export function watchParentPipe(): void {
+  process.stdin.once("end", () => isPipeClosed = true).resume().unref?.();
+}
+
 /** Calls `onEnd` once, when the parent of this process has ended. It does not keep this process alive. */
 export function onParentEnd(onEnd: () => void): void {
-  const parent = process.ppid;
   const timer = setInterval(() => {
     // Windows does not reparent an orphan, so its parent id never changes.
-    if (process.platform === "win32" ? exists(parent) : process.ppid === parent) return;
+    const isRunning = process.platform === "win32" ? exists(parent) : process.ppid === parent;
+    if (isRunning && !isPipeClosed) return;
     clearInterval(timer);
     onEnd();
   }, checkMs);
