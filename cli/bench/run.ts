@@ -7,7 +7,9 @@
  */
 import { dirname } from "node:path";
 import { getClientTls } from "../lib/kit/connect/client_tls.ts";
+import { dropForeignTls, formatDroppedTls } from "../lib/kit/connect/foreign_tls.ts";
 import { chooseTarget, printEnsembleNotice } from "../lib/kit/connect/target.ts";
+import { tlsVariables } from "../lib/kit/connect/tls_flags.ts";
 import { CliError, wrongUsage } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import { getProgramName } from "../lib/kit/self.ts";
@@ -49,7 +51,7 @@ export interface Preset {
 export async function runBench(flags: BenchFlags, preset?: Preset): Promise<number> {
   const question = preset?.question ?? readQuestion(flags);
   checkHtmlFileWritable(flags);
-  for (const { load } of question.variants) if (load.ensemble) checkTls(load.ensemble);
+  for (const { load } of question.variants) if (load.ensemble && mustKeepTls(flags)) checkTls(load.ensemble);
   // With CSV output, remarks go to standard error anyway.
   if (!flags.csv) { for (const remark of question.remarks) writeErr(`zoon: ${remark}\n`); }
   using interruption = new Interruption();
@@ -78,6 +80,11 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
     throw bug ?? new CliError(known[0].exitCode, known.map(({ message }) => message).join("\n"));
   }
   return exitCodes[interruption.signal.aborted ? "stopped" : decision ?? "pass"];
+}
+
+/** True if TLS settings are meant for this run. Those of the environment may be meant for other servers. */
+function mustKeepTls(flags: BenchFlags): boolean {
+  return flags.against !== undefined || Object.keys(tlsVariables).some((flag) => flag in flags);
 }
 
 /** @throws {CliError} If the bench would speak TLS to its own servers, and `--set` gives them no TLS. */
@@ -203,6 +210,10 @@ class Run {
     const own = ensemble && ownServers.use(this.#startServers(ensemble));
     await own?.ready(signal);
     if (signal.aborted) return undefined;
+    if (own && !mustKeepTls(flags) && await dropForeignTls(own.hosts)) {
+      this.#live.clear();
+      writeErr(formatDroppedTls("the bench"));
+    }
     const { servers, ensemble: dataDir } = own
       ? { servers: own.hosts, ensemble: own.dataDir }
       : await chooseTarget(against ? { server: against } : flags);

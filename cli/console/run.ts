@@ -4,9 +4,11 @@ import { rmdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ZkError } from "../../mod.ts";
 import { formatHostAndPort } from "../../src/base/host.ts";
+import { watchParentPipe } from "../../src/io/process/parent_process.ts";
 import { buildClientOptions } from "../lib/kit/connect/client_session.ts";
 import { readServerKey } from "../lib/kit/connect/client_tls.ts";
 import { ExitCode, failure } from "../lib/kit/errors.ts";
+import { dropForeignTls } from "../lib/kit/connect/foreign_tls.ts";
 import { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import { writeOut } from "../lib/kit/output.ts";
 import { describePortOwner, findPortOwner } from "../lib/kit/process/port_owner.ts";
@@ -36,6 +38,11 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const password = checkAccessAndReadPassword(flags);
   const tls = flags.https === undefined ? undefined : readServerKey(flags.https);
   const { hosts, ensembleDir } = await findServers(flags);
+  // With a socket, this is the built-in console of these servers.
+  if (flags.socket !== undefined) {
+    watchParentPipe();
+    await dropForeignTls(hosts);
+  }
   const target = readConnectionString(hosts);
   const sites = await openSites(flags, {
     hosts,

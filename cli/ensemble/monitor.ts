@@ -1,4 +1,5 @@
-import { askServer, type ServerFinding } from "../lib/servers/server_report.ts";
+import { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
+import { parseSrvrAnswer, type ServerFinding } from "../lib/servers/server_report.ts";
 import type { Node } from "./node.ts";
 import { isServing, type NodeView, toNodeState } from "../lib/servers/node_view.ts";
 import { readRssBytes } from "./process_table.ts";
@@ -27,7 +28,8 @@ export interface MonitorHost {
 /** The real clock, network and processes. */
 const systemMonitorHost: MonitorHost = {
   now: () => performance.now(),
-  ask: ({ host, port }) => askServer({ host, port }, answerTimeoutMs),
+  // Without TLS, whatever the environment says: the nodes always accept that.
+  ask: async (node) => parseSrvrAnswer(await sendFourLetterWord(node, "srvr", answerTimeoutMs, null)),
   rssBytes: readRssBytes,
   setTimer(delayMs, fire) {
     const timer = setTimeout(fire, delayMs);

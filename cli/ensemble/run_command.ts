@@ -1,5 +1,6 @@
 import { delimiter, dirname } from "node:path";
 import { onParentEnd } from "../../src/io/process/parent_process.ts";
+import { dropForeignTls, formatDroppedTls } from "../lib/kit/connect/foreign_tls.ts";
 import { CliError, ExitCode } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import {
@@ -43,6 +44,9 @@ export async function runWithEnsemble(
       onEvent: flags.json && ((line) => writeErr(`${line}\n`)),
     });
     await ensemble.ready(stop.signal);
+    if (!stop.signal.aborted && await dropForeignTls(ensemble.hosts)) {
+      writeErr(formatDroppedTls("the command"));
+    }
     if (stop.signal.aborted) return getSignalExitCode(stop.signal.reason);
     addZoonToPath();
     using started = command = new ChildCommand(words, ensemble.env);

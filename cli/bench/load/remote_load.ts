@@ -25,6 +25,8 @@ export class RemoteLoad implements Worker {
   readonly #task: Order;
   readonly #child = Bun.spawn([...getOwnCommand(), "bench", "worker"], {
     stdio: ["pipe", "pipe", "inherit"],
+    // Bun's default is the environment at the start, which lacks what the flags for TLS have set.
+    env: process.env,
   });
   readonly #lines = decodeLines(this.#child.stdout);
 

@@ -2,9 +2,7 @@
 import { limitNames, type LimitUse } from "../../../src/admin/limit_table.ts";
 import { saysNotInWhitelist, saysNotServing } from "../../../src/admin/refusal_text.ts";
 import type { ServerMode, TreeSizeStatus } from "../../../src/admin/status_view.ts";
-import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import type { HighCounter } from "../../../src/protocol/sequence_counter.ts";
-import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import type { WordAnswer } from "../kit/connect/four_letter_word.ts";
 import { parseWaiting, type Waiting } from "./waiting.ts";
 
@@ -41,11 +39,6 @@ export type ServerFinding =
 /** @param zxid A zxid in hexadecimal, as `srvr` prints it. */
 export function parseEpoch(zxid: string): number {
   return Number(BigInt(zxid) >> 32n);
-}
-
-/** Sends `srvr` to a server. Never rejects. */
-export async function askServer(server: ServerAddress, timeoutMs: number): Promise<ServerFinding> {
-  return parseSrvrAnswer(await askOrExplain(server, "srvr", timeoutMs));
 }
 
 /** @returns The server's state according to its reply to `srvr`. */

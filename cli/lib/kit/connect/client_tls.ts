@@ -29,6 +29,11 @@ export function getClientTls(): TlsOptions | undefined {
   return (known ??= { options: loadTlsOptions(process.env) }).options;
 }
 
+/** Makes {@link getClientTls} read the environment again. */
+export function forgetClientTls(): void {
+  known = null;
+}
+
 /**
  * Makes this process connect with the stores of a server of this machine.
  *
