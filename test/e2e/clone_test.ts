@@ -6,11 +6,11 @@ import { root } from "../../packaging/repository.ts";
 import { runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 
-test("the README's npm pack builds the package also with ignore-scripts=true", () => {
+test("the guide's npm pack builds the package also with ignore-scripts=true", () => {
   const clone = makeTempDir();
   const manifest = { name: "zoon", version: "1.0.0", scripts: { prepack: "mkdir lib" } };
   writeFileSync(join(clone, "package.json"), JSON.stringify(manifest));
-  const [line] = /^npm pack.*$/m.exec(readFileSync(join(root, "README.md"), "utf8"))!;
+  const [line] = /^npm pack.*$/m.exec(readFileSync(join(root, "docs/guide/client.md"), "utf8"))!;
   runProcessSync(line.split(" "), {
     cwd: clone,
     env: { npm_config_ignore_scripts: "true" },

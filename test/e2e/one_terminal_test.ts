@@ -1,9 +1,10 @@
 /** The first minute: one terminal of 80 × 24, and commands in any directory. */
-import { realpathSync, writeFileSync } from "node:fs";
+import { readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { quoteForShell } from "../../cli/lib/kit/text/shell_word.ts";
-import { zoonBinary } from "../kit/zoon.ts";
+import { root } from "../../packaging/repository.ts";
+import { patientFlags, zoonBinary } from "../kit/zoon.ts";
 import { runProcess, runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { TerminalRun } from "../kit/terminal.ts";
@@ -14,6 +15,30 @@ function makeDirectory(): string {
   const directory = makeTempDir();
   return realpathSync(directory);
 }
+
+test("the README's example of the shell works as pasted, and does what its comments say", async () => {
+  const [, example] = /^```text\n([^]*?)^```$/m.exec(readFileSync(join(root, "README.md"), "utf8"))!;
+  const words = ["ensemble", ...patientFlags, "--", zoonBinary, "shell"];
+  const shell = new TerminalRun([zoonBinary, ...words], { columns: 200 });
+  await shell.line(/CONNECTED/);
+  shell.type(example.replaceAll("\n", "\r"));
+  expect((await shell.ended).code).toBe(0);
+  await shell.line(/\] quit$/);
+  const printed = shell.screen.lines.filter((line) =>
+    /^(Created|node|alive|dataLength|Deleted)\b/.test(line)
+  );
+  expect(printed).toEqual([
+    "Created /app",
+    "Created /app/me",
+    "Created /app/job-0000000001",
+    "Created /app/cache",
+    expect.stringMatching(/^node \d is killed$/),
+    "alive",
+    "dataLength = 5",
+    expect.stringMatching(/^Deleted 4 znodes/),
+  ]);
+  expect(shell.screen.lines).toContainEqual(expect.stringMatching(/ NodeDeleted \/app\/me$/));
+});
 
 test("a script's session and its ephemeral znode outlast each fault", async () => {
   const file = join(makeDirectory(), "faults.zk");
