@@ -1,7 +1,8 @@
 #!/usr/bin/env bun
 /**
- * Copies a few figures from the tables of docs/performance.md into the table of README.md. The `bench:`
- * commands do that with `--write`, and a test checks that the two pages agree.
+ * Copies a few figures from the tables of docs/performance.md into the table of README.md, and their version
+ * and machine into its caption. The `bench:` commands do that with `--write`, and a test checks that the two
+ * pages agree.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,29 +25,32 @@ const headlines = [
 ] as const;
 
 /**
- * @param performance The text of docs/performance.md. If several tables have a measure, the first one counts.
- * @throws {Error} A measure is in none of its tables.
+ * @param performance The text of docs/performance.md. Its first run counts: that of `bench:apache`.
+ * @returns The table and its caption.
+ * @throws {Error} The page lacks a measure, or does not say how it was measured.
  */
-export function headlineTable(performance: string): string {
+export function formatHeadline(performance: string): string {
   const rows = performance.split("\n").map((line) => line.split("|").slice(1).map((cell) => cell.trim()));
-  return tableText(
-    ["", "Zoon", `Apache ${/Apache ZooKeeper (\d+\.\d+)/.exec(performance)?.[1]}`],
-    headlines.map(([title, measure, column, unit]) => {
-      const row = rows.find(([name]) => name === measure);
-      if (row === undefined) throw new Error(`docs/performance.md has no row "${measure}"`);
-      return [title, row[column] + unit, row[column + 1] + unit];
-    }),
-  );
+  const figures = headlines.map(([title, measure, column, unit]) => {
+    const row = rows.find(([name]) => name === measure);
+    if (row === undefined) throw new Error(`docs/performance.md has no row "${measure}"`);
+    return [title, row[column] + unit, row[column + 1] + unit];
+  });
+  const run = /(\d+ cores \(.*\)), .*\n(Zoon \S+) on .*Apache ZooKeeper (\d+\.\d+)/.exec(performance);
+  if (run === null) throw new Error("docs/performance.md does not name the machine and the versions");
+  const [, machine, zoon, apache] = run;
+  return `<!-- deno-fmt-ignore -->
+${tableText(["", "Zoon", `Apache ${apache}`], figures)}
+
+${zoon}. Three servers and 48 clients (or one) share ${machine.replace(/\((R|TM)\)| Processor/g, "")}.
+A _pipelined_ client keeps 32 requests in flight. The slow disk adds 2 ms per fsync.
+[Performance](docs/performance.md) has the method, ranges and ties.`;
 }
 
 /** @returns README.md as it should be, with the figures that docs/performance.md has now. */
 export function readmeWithHeadline(): string {
-  const table = headlineTable(readFileSync(join(root, "docs", "performance.md"), "utf8"));
-  return withSection(
-    readFileSync(readmeFile, "utf8"),
-    "bench:headline",
-    `<!-- deno-fmt-ignore -->\n${table}`,
-  );
+  const headline = formatHeadline(readFileSync(join(root, "docs", "performance.md"), "utf8"));
+  return withSection(readFileSync(readmeFile, "utf8"), "bench:headline", headline);
 }
 
 if (import.meta.main) writeFileSync(readmeFile, readmeWithHeadline());
