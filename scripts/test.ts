@@ -41,7 +41,7 @@ const quickE2e = [
 const quickConformance = ["acl", "multi", "quota", "session", "set_watches", "watch"].map((name) =>
   `test/conformance/${name}_test.ts`
 );
-/** The simulator's own tests in a quick run. */
+/** The simulator's tests in a quick run. They run with the unit tests, where the JIT has compiled the server. */
 const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts", "recipes/parents_test.ts"]
   .map((name) => `test/simulation/${name}`);
 
@@ -127,20 +127,18 @@ function listComputingSuites(jobs: number): Suite[] {
     // Deno's type check has no cache, and repeats most of tsc's.
     ...choose("check", ...listChecks().filter(({ name }) => !isQuick || name !== "deno")),
     ...choose("unit", {
-      name: "unit",
-      paths: ["test/unit", "test/differential", "scripts/tests"],
+      name: isQuick ? "unit and simulator" : "unit",
+      paths: ["test/unit", "test/differential", "scripts/tests", ...isQuick ? quickSimulator : []],
       ...options,
     }),
-    ...choose<Suite>(
+    ...isQuick ? [] : choose<Suite>(
       "sim",
-      { name: "simulator", paths: isQuick ? quickSimulator : ["test/simulation"], ...options },
+      { name: "simulator", paths: ["test/simulation"], ...options },
       // The seeds are fixed, so that no other commit turns red to green.
-      makeScriptSuite("seeds", `${sim} --seed 1 --seeds ${isQuick ? 1 : 50}`),
-      ...isQuick ? [] : [
-        makeScriptSuite("standalone", `${sim} --servers 1 --seed 1 --seeds 20`),
-        makeScriptSuite("liveness", `${sim} --liveness --seed 1 --seeds 50`),
-        makeScriptSuite("operator", operator),
-      ],
+      makeScriptSuite("seeds", `${sim} --seed 1 --seeds 50`),
+      makeScriptSuite("standalone", `${sim} --servers 1 --seed 1 --seeds 20`),
+      makeScriptSuite("liveness", `${sim} --liveness --seed 1 --seeds 50`),
+      makeScriptSuite("operator", operator),
     ),
     ...interop?.computing ?? [],
     ...isLong

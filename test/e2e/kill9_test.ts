@@ -17,7 +17,9 @@ const rounds = isQuickRun ? 2 : 5;
 const writers = 6;
 const inFlight = 32;
 /** Acknowledged writes after which a round is killed, with more in flight. */
-const acknowledgedPerRound = 3000;
+const acknowledgedPerRound = isQuickRun ? 900 : 3000;
+/** It is so small that logs roll and snapshots are taken during each round. */
+const snapCount = String(acknowledgedPerRound * 2 / 3);
 
 /** Acknowledged writes of one client. */
 interface Promised {
@@ -132,9 +134,8 @@ test(
     let zxidMax = 0n;
     let total = 0;
 
-    // With a small snapCount logs roll and snapshots are taken meanwhile.
     const start = () =>
-      startServer({ cfg: null, dataDir, flags: ["--snap-count", "2000", "--log-level", "warn"] });
+      startServer({ cfg: null, dataDir, flags: ["--snap-count", snapCount, "--log-level", "warn"] });
     let server = await start();
     const prepare = await WireSession.open(server);
     expect((await prepare.create("/load")).name).toBe("OK");

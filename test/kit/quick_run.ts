@@ -4,9 +4,14 @@ import { quickVariable } from "./run_variables.ts";
 
 export const isQuickRun: boolean = process.env[quickVariable] === "1";
 
-/** @returns How many random cases a test tries: a tenth of them in the quick run. */
+/** @returns How many random cases a test tries: a twentieth of them in the quick run. */
 export function countCases(all: number): number {
-  return isQuickRun ? Math.ceil(all / 10) : all;
+  return isQuickRun ? Math.ceil(all / 20) : all;
+}
+
+/** @returns The rows of a table that a test tries: every third in the quick run. */
+export function pickCases<T>(all: readonly T[]): T[] {
+  return all.filter((_, at) => !isQuickRun || at % 3 === 0);
 }
 
 /** Declares a test that the quick run skips. It is for those that take over 0.2 s. */

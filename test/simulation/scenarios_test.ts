@@ -6,10 +6,7 @@ import { isQuickRun } from "../kit/quick_run.ts";
 /** The quick run plays these. They are short, and each is about another part of the server. */
 const quick = [
   "zookeeper-2845",
-  "zookeeper-3911",
-  "zookeeper-4394",
   "zookeeper-4643",
-  "zookeeper-4785",
   "acks-before-a-cut",
   "fuzzy-snapshot",
   "joiners-may-have-committed",

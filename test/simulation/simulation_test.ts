@@ -16,6 +16,7 @@ const short = { chaosMs: 2000, clients: 2, thinkMs: 60 };
 describe("a run", () => {
   test("ends the same however often it is repeated, and otherwise with another seed", () => {
     const [one, again, other] = [7, 7, 8].map((seed) => simulate(seed, { changes: short }));
+    expect([one.violation, other.violation]).toEqual([null, null]);
     expect(again.fingerprint).toBe(one.fingerprint);
     expect(again.steps).toBe(one.steps);
     expect(other.fingerprint).not.toBe(one.fingerprint);

@@ -22,7 +22,7 @@ import { packetsIn, showPacket, zxid } from "../../kit/zab.ts";
 import { MemorySocket } from "../../kit/memory_network.ts";
 import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/peer_group.ts";
 import type { Raw } from "../../kit/world.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { pickCases, slowTest } from "../../kit/quick_run.ts";
 
 async function ensemble(cfg: readonly string[] = []) {
   const group = new PeerGroup(cfg);
@@ -980,7 +980,7 @@ describe("a request of a learner", () => {
   });
 
   const states = ["open", "unknown", "closed meanwhile"];
-  test.each(states.flatMap((first) => states.map((second) => [first, second])))(
+  test.each(pickCases(states).flatMap((first) => states.map((second) => [first, second])))(
     "to continue two sessions is answered for each by its own state: %s, %s",
     async (...pair) => {
       // The answer for an unknown session waits for a PING, and the others for a commit.

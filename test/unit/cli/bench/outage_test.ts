@@ -5,7 +5,7 @@ import { adviseOnRareWrites, isLowerBound, measureOutage } from "../../../../cli
 import { readQuestion } from "../../../../cli/bench/question.ts";
 import { formatText } from "../../../../cli/bench/report/formats.ts";
 import { buildParameters } from "../../../../cli/bench/result.ts";
-import { isQuickRun } from "../../../kit/quick_run.ts";
+import { isQuickRun, pickCases } from "../../../kit/quick_run.ts";
 import { outcomeOf, roundOf, runOf } from "./_outcome.ts";
 import { measureVirtualRound } from "./_virtual_round.ts";
 
@@ -39,7 +39,7 @@ async function measure(mix: string, rate: number, hangMs: number, seed: number, 
 
 const cases = [0, 50, 1000].flatMap((outageMs) => [1, 10, 100, 1000, 10_000].map((rate) => [outageMs, rate]));
 
-test.each(cases)(
+test.each(pickCases(cases))(
   "an outage of %d ms at a rate of %d is not overstated, and is exact, or exact at the advised rate",
   async (outageMs, rate) => {
     for (const [seed, mix] of mixes.entries()) {

@@ -6,7 +6,7 @@ import { expect, test } from "bun:test";
 import type { RequestFigures } from "../../../../cli/bench/figures.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { Chance } from "../../../kit/chance.ts";
-import { countCases, slowTest } from "../../../kit/quick_run.ts";
+import { countCases, pickCases, slowTest } from "../../../kit/quick_run.ts";
 import { serverA, serverB } from "./_modelled_run.ts";
 import { runVirtually } from "./_virtual_run.ts";
 import { type Received, stepMs, type VirtualServer } from "./_virtual_servers.ts";
@@ -88,7 +88,9 @@ function drawScene(seed: number) {
 }
 
 const seeds = Array.from({ length: countCases(3) }, (_, at) => at + 1);
-const cases = seeds.flatMap((seed) => Object.entries(ways).map(([name, way]) => [seed, name, way] as const));
+const cases = pickCases(
+  seeds.flatMap((seed) => Object.entries(ways).map(([name, way]) => [seed, name, way] as const)),
+);
 
 test.each(cases)(
   "an open loop below the capacity has its rate and latencies: seed %d %s",

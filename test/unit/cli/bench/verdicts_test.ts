@@ -7,6 +7,7 @@ import * as target from "../../../../cli/lib/kit/connect/target.ts";
 import * as control from "../../../../cli/lib/servers/control_client.ts";
 import { makeTempPath } from "../../../kit/temporary.ts";
 import { type Behaviour, isServerB, type Model, runModelled, serverA, serverB } from "./_modelled_run.ts";
+import { pickCases } from "../../../kit/quick_run.ts";
 
 const bench = (words: string, model?: Model) => runModelled(`-s ${serverA} --duration 1s ${words}`, model);
 const onlyB = (behaviour: Behaviour): Model => (plan) => isServerB(plan) ? behaviour : {};
@@ -106,7 +107,7 @@ const questions: [string, string, Model, number, RegExp][] = [
   ["a stopped search", "--goal p50<5ms", (_, round) => ({ isInterrupted: round === 2 }), 130, /^STOPPED /],
 ];
 
-test.each(questions)("the verdict of %s", async (_, words, model, code, last) => {
+test.each(pickCases(questions))("the verdict of %s", async (_, words, model, code, last) => {
   expect(await bench(words, model)).toMatchObject({ code, last: expect.stringMatching(last) });
 });
 

@@ -15,6 +15,7 @@ import { makeTempDir } from "../../../kit/temporary.ts";
 import { toPattern } from "../../../kit/text_pattern.ts";
 import { type Fate, type MemoryClientOptions, MemoryServer } from "../memory_server.ts";
 import { shellOn } from "./shell_on.ts";
+import { pickCases } from "../../../kit/quick_run.ts";
 
 /**
  * The lines of a script, with `; ` between them; the exit code of the first that fails; and stdout and
@@ -65,7 +66,7 @@ const ways = {
 
 function testRows(names: readonly (keyof typeof ways)[], rows: readonly Row[]): void {
   for (const way of names) {
-    for (const [script, exitCode, printed] of rows) {
+    for (const [script, exitCode, printed] of pickCases(rows)) {
       test(`${way}: ${script}`, async () => {
         const directory = script.includes("DIR") ? makeTempDir() : "";
         if (directory !== "") cpSync(files, directory, { recursive: true });

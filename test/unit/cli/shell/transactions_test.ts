@@ -9,7 +9,7 @@ import { commandTable } from "../../../../cli/shell/command_table.ts";
 import type { ShellCommand } from "../../../../cli/shell/shell_command.ts";
 import { Chance } from "../../../kit/chance.ts";
 import { describeZnodes } from "../../../kit/pipeline.ts";
-import { countCases } from "../../../kit/quick_run.ts";
+import { countCases, pickCases } from "../../../kit/quick_run.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { entryFor, ImportServer, saveJson } from "../lib/subtrees/imports.ts";
 import { shellOn } from "./shell_on.ts";
@@ -161,7 +161,7 @@ const uses = steps.flatMap((command) =>
   }))
 );
 
-test.each(uses.filter(({ command, flag }) => !isRefused(command, flag)))(
+test.each(pickCases(uses.filter(({ command, flag }) => !isRefused(command, flag))))(
   "$title does the same in a transaction as alone",
   async ({ command, flag, title }) => {
     for (const path of ["/a", "/a/b", "/n"]) {

@@ -17,6 +17,7 @@ import {
   decideTargetData,
   singleDataDir,
 } from "../../../../../cli/lib/server_files/data_rules.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
 
 /** Gives one of the values, and the same one whenever the name is asked again. */
 type Choose = <const Value>(name: string, ...values: Value[]) => Value;
@@ -143,31 +144,36 @@ async function judge({ facts, owns }: ReturnType<typeof makeFacts>, path: string
   return isCurrent ? "theirs" : answer === "no" ? "not theirs" : "unknown";
 }
 
-test("data goes to servers with other data only by two flags or as a copy, and to unknown ones not in silence", async () => {
-  const counts = await tryAll(async (choose) => {
-    const world = makeFacts(choose);
-    const { facts } = world;
-    const flags = chooseFlags(choose, "named", ensembleDirInCwd, "data");
-    const decision = await decideTargetData(flags, facts);
-    if ("refusal" in decision) {
-      return /with -s|--data-dir|another server/.test(decision.refusal.message) ? "refused" : "broken advice";
-    }
-    const { servers, path } = decision;
-    const named = flags.server ?? facts.variables.server;
-    if (servers !== (named ?? servers) || path !== (flags.dataDir ?? path)) {
-      return "broken: a name is ignored";
-    }
-    const verdict = await judge(world, path, servers);
-    if (verdict === "theirs") return verdict;
-    if (flags.server !== undefined && flags.dataDir !== undefined) return "two flags";
-    if (!mentions(decision, servers)) return `broken: ${verdict} in silence`;
-    if (verdict === "unknown") return verdict;
-    const data = facts.readData(path);
-    const isCopy = data.ensemble === undefined && data.listed === undefined && !data.isInUse;
-    return isCopy && named !== undefined ? "copy" : "broken: not theirs";
-  });
-  expect(Object.keys(counts).sort()).toEqual(["copy", "refused", "theirs", "two flags", "unknown"]);
-});
+slowTest(
+  "data goes to servers with other data only by two flags or as a copy, and to unknown ones not in silence",
+  async () => {
+    const counts = await tryAll(async (choose) => {
+      const world = makeFacts(choose);
+      const { facts } = world;
+      const flags = chooseFlags(choose, "named", ensembleDirInCwd, "data");
+      const decision = await decideTargetData(flags, facts);
+      if ("refusal" in decision) {
+        return /with -s|--data-dir|another server/.test(decision.refusal.message)
+          ? "refused"
+          : "broken advice";
+      }
+      const { servers, path } = decision;
+      const named = flags.server ?? facts.variables.server;
+      if (servers !== (named ?? servers) || path !== (flags.dataDir ?? path)) {
+        return "broken: a name is ignored";
+      }
+      const verdict = await judge(world, path, servers);
+      if (verdict === "theirs") return verdict;
+      if (flags.server !== undefined && flags.dataDir !== undefined) return "two flags";
+      if (!mentions(decision, servers)) return `broken: ${verdict} in silence`;
+      if (verdict === "unknown") return verdict;
+      const data = facts.readData(path);
+      const isCopy = data.ensemble === undefined && data.listed === undefined && !data.isInUse;
+      return isCopy && named !== undefined ? "copy" : "broken: not theirs";
+    });
+    expect(Object.keys(counts).sort()).toEqual(["copy", "refused", "theirs", "two flags", "unknown"]);
+  },
+);
 
 test("named data is refused only for servers that are not its own, or if its ensemble does not run", async () => {
   const counts = await tryAll(async (choose) => {

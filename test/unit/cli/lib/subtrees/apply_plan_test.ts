@@ -2,7 +2,7 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { parseAcl } from "../../../../../cli/lib/kit/text/acl_text.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
-import { isQuickRun } from "../../../../kit/quick_run.ts";
+import { isQuickRun, pickCases } from "../../../../kit/quick_run.ts";
 import { makeTempPath } from "../../../../kit/temporary.ts";
 import type { Fate } from "../../memory_server.ts";
 import { entryFor, ImportServer, inflateWrites, open, saveJson, type Znodes } from "./imports.ts";
@@ -80,7 +80,7 @@ const [byAdmin, bySelf, byNobody] = Object.keys(rotations) as (keyof typeof rota
 
 /** A lost request or reply does not depend on who imports. */
 const cases = isQuickRun
-  ? [[byAdmin, "one signal", 2], [byNobody, "two signals", 1]] as const
+  ? [[byAdmin, "one signal", 2]] as const
   : [byAdmin, bySelf, byNobody].flatMap((name) =>
     allFaults.filter((fault) => name === byAdmin || !fault.startsWith("a lost"))
       .flatMap((fault) => [[name, fault, 1], [name, fault, 2]] as const)
@@ -251,7 +251,7 @@ describe.each(["cp", "mv"])("%s of a large protected tree", (command) => {
   );
   const wanted = command === "cp" ? { ...source, ...copy } : copy;
 
-  test.each(["one signal", "an outage"] as const)(
+  test.each(pickCases(["one signal", "an outage"] as const))(
     "loses nothing at %s, and its advice ends it",
     async (fault) => {
       using _ = inflateWrites();
