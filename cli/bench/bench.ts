@@ -121,15 +121,21 @@ export class Bench {
 
   /** Creates the znodes of a load, unless an earlier load's znodes can be reused. @throws {CliError} */
   async prepare(load: LoadPlan): Promise<BenchTree> {
-    const { hosts, servers } = this.target;
+    const { servers } = this.target;
     const known = this.#treesByShape.get(buildTreeKey(load));
     if (known !== undefined) return known;
-    const tree = new BenchTree(hosts, load, this.#written);
+    const [first] = this.#trees;
+    const tree = new BenchTree((first ?? this.target).hosts, load, this.#written);
     this.#live.beginStep("preparing");
     try {
       await tree.create();
       this.#trees.add(tree);
-      if (this.#trees.size === 1) this.#otherTrees = await warnAboutOtherRuns(tree);
+      if (first === undefined) {
+        if (servers.length > 1 && !this.target.temporary) {
+          warnAboutUnrelatedServers(tree, await tree.locate(this.target));
+        }
+        this.#otherTrees = await warnAboutOtherRuns(tree);
+      }
       const showPart = (part: number) => this.#live.beginStep(`preparing ${Math.floor(100 * part)} %`);
       await tree.fill(this.#interruption.signal, showPart);
       this.#treesByShape.set(buildTreeKey(load), tree);
@@ -164,6 +170,14 @@ export class Bench {
 /** @returns A key that is the same for loads that can share their znodes. */
 function buildTreeKey({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): string {
   return [keyCount, valueBytesMin, valueBytesMax].join();
+}
+
+function warnAboutUnrelatedServers({ path, hosts }: BenchTree, unrelated: readonly string[]): void {
+  if (unrelated.length === 0) return;
+  writeErr(
+    `zoon: these servers are not one ensemble: ${path} is on ${hosts}, but not on ${unrelated.join(",")}, ` +
+      "where requests for it will fail. To compare two ensembles, name one with -s and the other with --against\n",
+  );
 }
 
 async function warnAboutOtherRuns(tree: BenchTree): Promise<string[]> {

@@ -4,6 +4,7 @@
  */
 import { NoNodeError } from "../../mod.ts";
 import { seededRandom } from "../../src/base/random.ts";
+import { formatServer } from "../../src/client/connection_string.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { connectTimeoutMs, openSession } from "../lib/kit/connect/session.ts";
@@ -14,6 +15,7 @@ import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { keyPath, listDirectories, needsKeys } from "./load/layout.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
+import type { Target } from "./target.ts";
 import { checkDataSize, chooseMaxWritesInFlight } from "../lib/kit/connect/large_requests.ts";
 
 /** Maximum attempts to delete the parent znode. Requests of broken connections may still add children. */
@@ -26,8 +28,8 @@ const absenceMaxMs = 5_000;
 export class BenchTree {
   /** The paths of all trees of this process. */
   static readonly ownPaths = new Set<string>();
-  /** Connection string, chroot included. */
-  readonly hosts: string;
+  /** Connection string of the servers that have the tree, chroot included. */
+  hosts: string;
   /** Path below the chroot. */
   readonly path = `/zoon-bench-${systemRandom().uint32().toString(16).padStart(8, "0")}`;
   readonly #load: LoadPlan;
@@ -52,6 +54,31 @@ export class BenchTree {
         : error.message;
       throw failure(`cannot create a znode for the run on ${this.hosts}: ${reason}`);
     });
+  }
+
+  /**
+   * Asks each server alone for the parent, and from then on uses only those that have it. A session picks any
+   * server of `hosts`, so with unrelated servers the clean-up could find no parent and take it for deleted.
+   *
+   * @returns The servers that lack the parent. Those that do not answer are not among them.
+   */
+  async locate({ servers, chroot }: Target): Promise<string[]> {
+    const names = servers.map(formatServer);
+    const answers = await Promise.all(names.map((name) => this.#isOn(name + chroot)));
+    const holders = names.filter((_, at) => answers[at] === true);
+    if (holders.length > 0 && holders.length < names.length) this.hosts = holders.join(",") + chroot;
+    return names.filter((_, at) => answers[at] === false);
+  }
+
+  /** @returns Undefined if the server does not answer. */
+  async #isOn(server: string): Promise<boolean | undefined> {
+    try {
+      await using client = await this.#open(server);
+      await client.sync(this.path);
+      return await client.exists(this.path) !== null;
+    } catch {
+      return undefined;
+    }
   }
 
   /** @returns The parent znodes of all bench runs on this ensemble; empty if `/` cannot be listed. */
@@ -134,8 +161,8 @@ export class BenchTree {
     }
   }
 
-  #open() {
-    return openSession(this.hosts, { sessionTimeoutMs: this.#load.sessionTimeoutMs }, {
+  #open(hosts = this.hosts) {
+    return openSession(hosts, { sessionTimeoutMs: this.#load.sessionTimeoutMs }, {
       timeoutMs: connectTimeoutMs + findDiskWaitMs(this.#load),
     });
   }

@@ -30,8 +30,8 @@ function bench(...words: string[]) {
   return runZoon(`bench --warmup 100ms ${words.join(" ")}`);
 }
 
-async function childrenOf(path: string): Promise<readonly (string | null)[]> {
-  const session = await WireSession.open(server);
+async function childrenOf(path: string, of = server): Promise<readonly (string | null)[]> {
+  const session = await WireSession.open(of);
   const { body } = await session.getChildren(path);
   await session.close();
   return (body.children ?? []).toSorted();
@@ -311,5 +311,35 @@ describe("zoon bench", () => {
     const nobody = await bench("-s", "127.0.0.1:1", "--duration", "1s");
     expect(nobody.code).toBe(1);
     expect(nobody.err).toContain("Cannot connect to ZooKeeper:\n  127.0.0.1:1: connection refused");
+  });
+});
+
+describe("-s with servers that are not one ensemble", () => {
+  let other: RunningServer;
+  let both = "";
+  beforeAll(async () => {
+    other = await startServer({ cfg: null });
+    both = `${hosts},${other.host}:${other.port}`;
+  });
+  afterAll(async () => {
+    await other.stop();
+  });
+  const listRoots = () => Promise.all([childrenOf("/"), childrenOf("/", other)]);
+  const untouched = [["app", "zookeeper"], ["zookeeper"]];
+
+  // Each session picks its server at random, and each value of the list has a znode of its own.
+  test("suggests --against once, and leaves nothing on either server", async () => {
+    const { code, err } = await bench(
+      `-s ${both} --keys 1,2,3,4,5,6 --connections 2 --rate 1k --ops 20 --rounds 1`,
+    );
+    expect(err).toMatch(/^zoon: these servers are not one ensemble: .* --against\n$/);
+    expect([code, await listRoots()]).toEqual([0, untouched]);
+  });
+
+  test("leaves nothing after Ctrl-C", async () => {
+    const run = startZoon(`bench -s ${both} --keys 1,2,3,4,5,6 --duration 600s --ticks --json`.split(" "));
+    await run.line(/"event":"tick"/);
+    await stopRun(run);
+    expect(await listRoots()).toEqual(untouched);
   });
 });

@@ -32,6 +32,8 @@ export async function runVirtually(words: string, servers: readonly VirtualServe
   const znodes = new Map<string, number>();
   const client = {
     create: (path: string, data?: Uint8Array) => Promise.resolve(znodes.set(path, data?.length ?? 0)),
+    sync: () => Promise.resolve(),
+    exists: () => Promise.resolve({}),
     getChildren: () => Promise.resolve({ children: [] }),
     async [Symbol.asyncDispose]() {},
   };
