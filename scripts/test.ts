@@ -41,7 +41,7 @@ const quickE2e = [
 const quickConformance = ["acl", "multi", "quota", "session", "set_watches", "watch"].map((name) =>
   `test/conformance/${name}_test.ts`
 );
-/** The simulator's tests in a quick run. They run with the unit tests, where the JIT has compiled the server. */
+/** The simulator's tests in a quick run. They run with the unit tests, and so share their JIT's work. */
 const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts", "recipes/parents_test.ts"]
   .map((name) => `test/simulation/${name}`);
 

@@ -46,6 +46,8 @@ export interface Side extends SavedRun {
   readonly total: SavedResult;
   /** The warm-up rounds, which are excluded from `results` and `total`. */
   readonly warmUps?: readonly SavedResult[];
+  /** How long the load ran before each round's measurement. Undefined for saved runs. */
+  readonly warmUpsMs?: readonly number[];
   /** The error that ended this variant's rounds. */
   readonly failure?: string;
 }

@@ -324,7 +324,7 @@ describe("-s with servers that are not one ensemble", () => {
   afterAll(async () => {
     await other.stop();
   });
-  const listRoots = () => Promise.all([childrenOf("/"), childrenOf("/", other)]);
+  const listRoots = () => Promise.all([server, other].map((each) => childrenOf("/", each)));
   const untouched = [["app", "zookeeper"], ["zookeeper"]];
 
   // Each session picks its server at random, and each value of the list has a znode of its own.

@@ -22,6 +22,7 @@ import { appendVerb, joinWords } from "./names.ts";
 import { formatErrorCounts, formatInteger, formatMilliseconds, formatPercent } from "./numbers.ts";
 import { describeLength, type Line, type Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
+import { suggestLongerRun, warnAboutShortRounds } from "./round_advice.ts";
 
 const styles = { "pass": "green", "fail": "red", "cannot tell": "yellow", "stopped": "yellow" } as const;
 /** An interval that is wider than this factor on each side may hide that a variant is 20 % slower. */
@@ -63,7 +64,10 @@ export function buildAnswer(
   );
   const details: Line[][] = [
     report ? describeFaults(report, sides) : [],
-    describeCaveats(sides, verdicts, method).map((text) => ({ style: "yellow", text })),
+    [...warnAboutShortRounds(sides, method), ...describeCaveats(sides, verdicts, method)].map((text) => ({
+      style: "yellow",
+      text,
+    })),
     describeSides(sides, method, report).map((text) => ({ text })),
     verdicts.flatMap((verdict) => verdict ? { text: verdict.text } : []),
     others.map(formatRuling),
@@ -219,18 +223,11 @@ function describeFailures({ name, results, faults }: Side): string[] {
 }
 
 /** @returns Advice on how to narrow the confidence interval. */
-function suggestRemedy(sides: readonly Side[], { source, figure }: Method): string {
-  const [{ results, parameters }] = sides;
+function suggestRemedy(sides: readonly Side[], method: Method): string {
+  const [{ parameters }] = sides;
   const rare = sides.find(({ results }) => computePauseDoubt(results) > 1);
   if (rare !== undefined) return adviseOnRareWrites(rare.results, rare.parameters);
-  if (source !== "files") {
-    const rounds = Math.min(1000, Math.max(figure === "pauseMs" ? 5 : 10, 3 * results.length));
-    // With --rounds each round takes the whole duration.
-    const each = parameters.ops === null && source === "list" && figure !== "pauseMs"
-      ? ` --duration ${Math.ceil(parameters.durationMs! / 1000)}s`
-      : "";
-    return `Measure longer, with --rounds ${rounds}${each}.`;
-  }
+  if (method.source !== "files") return suggestLongerRun(sides, method);
   const old = sides.filter(({ parameters, results }) =>
     parameters.rate !== null && !results[0].excludesTimer
   );

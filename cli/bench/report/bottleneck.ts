@@ -53,17 +53,23 @@ function findBottleneck(side: Side, sides: readonly Side[]): Bottleneck | undefi
   };
 }
 
-function findSlowDisk(
-  { total: { fsyncMs, operations, cpu }, parameters }: Side,
-  sides: readonly Side[],
-): Bottleneck | undefined {
+/** @returns The times of a write and of an fsync; undefined unless the disk limited the writes. */
+export function measureDiskBoundWrite({ total: { fsyncMs, operations, cpu }, parameters }: Side) {
   const write = operations.find(({ operation }) => causesFsyncs(operation));
   if (!fsyncMs || !write?.p50Ms) return undefined;
   // A lock's latency includes waiting for all other connections, so use the time per hand-over instead.
   const writeMs = isLock(write.operation) ? 1000 / write.opsPerSecond : write.p50Ms;
   // A CPU-starved server also reports slow fsyncs. In that case trust only the delay of `--fsync-delay`.
   const diskMs = cpu?.saturated ? parameters.ensemble?.fsyncDelayMs ?? 0 : fsyncMs;
-  if (writeMs > fsyncsPerWriteMax * diskMs) return undefined;
+  return writeMs > fsyncsPerWriteMax * diskMs
+    ? undefined
+    : { operation: write.operation, writeMs, fsyncMs, diskMs };
+}
+
+function findSlowDisk(side: Side, sides: readonly Side[]): Bottleneck | undefined {
+  const write = measureDiskBoundWrite(side);
+  if (write === undefined) return undefined;
+  const { fsyncMs, writeMs } = write;
   const writes = pluralizeOperations([write.operation]);
   const isTopic = sides.some(({ parameters: { ensemble } }) =>
     ensemble?.fsyncDelayMs || ensemble?.set.some((setting) => setting.startsWith("forceSync"))

@@ -94,6 +94,7 @@ export function buildSides(variants: readonly Measured[], question: Question): (
       name,
       label,
       warmUps,
+      warmUpsMs: rounds.map(({ outcome }) => outcome.load.warmUpMs),
       parameters,
       clusters: [cluster],
       results,

@@ -32,11 +32,14 @@ export type Model = (plan: BenchPlan, round: number) => Behaviour;
 export const [serverA, serverB] = ["127.0.0.1:1", "127.0.0.1:2"];
 export const isServerB = ({ servers }: BenchPlan) => servers[0].port === 2;
 
-/** @returns Also the plan of each round. */
-export async function runModelled(words: string, model: Model = () => ({})) {
+/**
+ * @param version What the servers report as their version.
+ * @returns Also the plan of each round.
+ */
+export async function runModelled(words: string, model: Model = () => ({}), version?: string) {
   const plans: BenchPlan[] = [];
   using _prepare = spyOn(Bench.prototype, "prepare").mockImplementation(function (this: Bench) {
-    this.facts = [{ server: this.target.hosts }];
+    this.facts = [{ server: this.target.hosts, version }];
     return Promise.resolve({ path: "/bench" } as BenchTree);
   });
   using _round = spyOn(round, "runRound").mockImplementation(
