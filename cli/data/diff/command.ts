@@ -13,9 +13,9 @@ Each side is one of these:
   an export          JSON or a directory from "zoon shell export"
   host:port,…        a running ensemble, as a client sees it
 
-A znode has changed if its data, its ACL or its kind differ. Versions and times do not count. With a
-running ensemble, /zookeeper is compared only if the path names it. If a znode is not
-world-readable, the text output shows only sizes.
+A znode has changed if its data, its ACL or its kind differ. Versions and times count only with
+--stats. With a running ensemble, /zookeeper is compared only if the path names it. If a znode is
+not world-readable, the text output shows only sizes.
 
 An export is compared with the subtree at PATH (default: the path in the JSON), ignoring ephemeral
 znodes. For an exported directory, ACLs and names that begin with a dot are ignored too.
@@ -28,6 +28,7 @@ Examples:
   $ zoon diff 2h now /app --data-dir /var/lib/zookeeper
   $ zoon diff backup.gz zk1:2181,zk2:2181 /app
   $ zoon diff app.json zk1:2181 /app
+  $ zoon diff --stats zk1.gz zk2.gz
   $ zoon diff --json 0x1a3 0x2b0 | jq -r .path`;
 
 /** `zoon diff`: what changed between two states. */
@@ -43,6 +44,7 @@ export function defineDiffCommand() {
     .option("--auth <credentials>", authHelp, collect)
     .option("--auth-file <file>", authFileHelp)
     .option("--jaas <file>", jaasHelp)
+    .option("--stats", "also compare versions, zxids, times and owners, as the digest does; not for exports")
     .option("--show-data", showDataHelp)
     .option("--json", "print one JSON object for each difference, with all data")
     .addHelpText("after", more)

@@ -1,18 +1,22 @@
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { Acl } from "../../../src/protocol/acl.ts";
 import { classifyOwner } from "../../../src/protocol/create_mode.ts";
+import { statPersistedBytes } from "../../../src/protocol/stat.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { computeAclKey } from "../../lib/kit/text/acl_text.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
+import { decodeStoredStat, type StoredStat } from "./stored_stat.ts";
 
 /** The parts of a znode that are compared. */
 export interface ZnodeState {
   readonly data: Uint8Array | null;
   readonly acl: readonly Acl[];
   readonly isEphemeral: boolean;
+  /** Present only if stats are compared. */
+  readonly stat?: StoredStat;
 }
 
-/** A znode that is only in one of two trees, or whose data, ACL or kind differ. */
+/** A znode that is only in one of two trees, or whose states differ. */
 export interface Difference {
   readonly path: string;
   /** Null if the znode was created. */
@@ -30,13 +34,18 @@ interface Pair {
 }
 
 /**
- * Compares a znode and all below it in two trees. Versions and times do not count: the trees may be of
- * different ensembles.
+ * Compares a znode and all below it in two trees.
  *
+ * @param withStats Also compare versions, zxids, times and owners. In different ensembles they always differ.
  * @returns The differences, parents before their children, children by name.
  */
-export function* compareTrees(before: DataTree, after: DataTree, path: string): Generator<Difference> {
-  const comparison = new Comparison(new Side(before), new Side(after));
+export function* compareTrees(
+  before: DataTree,
+  after: DataTree,
+  path: string,
+  withStats = false,
+): Generator<Difference> {
+  const comparison = new Comparison(new Side(before, withStats), new Side(after, withStats));
   const waiting = [comparison.findPair(path)];
   for (let pair = waiting.pop(); pair !== undefined; pair = waiting.pop()) {
     if (pair.differs) yield comparison.buildDifference(pair);
@@ -98,7 +107,7 @@ class Comparison {
     if (before === noZnode || after === noZnode) return before !== after;
     return this.#old.formatAcl(before) !== this.#now.formatAcl(after) ||
       this.#old.isEphemeral(before) !== this.#now.isEphemeral(after) ||
-      Buffer.compare(this.#old.viewData(before), this.#now.viewData(after)) !== 0;
+      Buffer.compare(this.#old.viewContent(before), this.#now.viewContent(after)) !== 0;
   }
 }
 
@@ -109,12 +118,14 @@ const lengthBytes = 4;
 
 class Side {
   readonly tree: DataTree;
+  readonly #withStats: boolean;
   readonly #writer = new JuteWriter();
   /** ACLs by their key in this tree. Keys differ between trees, so the text is compared. */
   readonly #aclTexts = new Map<number, string>();
 
-  constructor(tree: DataTree) {
+  constructor(tree: DataTree, withStats: boolean) {
     this.tree = tree;
+    this.#withStats = withStats;
   }
 
   readState(ref: ZnodeRef): ZnodeState | null {
@@ -124,7 +135,14 @@ class Side {
       data: store.copyDataOf(ref),
       acl: acls.get(store.aclKeyOf(ref)),
       isEphemeral: this.isEphemeral(ref),
+      ...this.#withStats && { stat: this.#readStat(ref) },
     };
+  }
+
+  #readStat(ref: ZnodeRef): StoredStat {
+    const stat = new DataView(new ArrayBuffer(statPersistedBytes));
+    this.tree.store.copyStat(ref, stat, 0);
+    return decodeStoredStat(stat);
   }
 
   firstChildOf(ref: ZnodeRef): ZnodeRef {
@@ -139,11 +157,15 @@ class Side {
     return other.tree.store.find(writer.bytes, lengthBytes, writer.length - lengthBytes);
   }
 
-  /** @returns The data, prefixed with its length (-1 for null). Valid only until the next call. */
-  viewData(ref: ZnodeRef): Uint8Array {
+  /**
+   * @returns The data, prefixed with its length (-1 for null), and the stat if that is compared. Valid only
+   *   until the next call.
+   */
+  viewContent(ref: ZnodeRef): Uint8Array {
     const writer = this.#writer;
     writer.reset();
     this.tree.store.writeData(ref, writer);
+    if (this.#withStats) this.tree.store.writeStatPersisted(ref, writer);
     return writer.view();
   }
 

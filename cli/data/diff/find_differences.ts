@@ -17,11 +17,14 @@ import {
   type Side,
   type SideFlags,
 } from "./load_side.ts";
+import { type StatField, statFields } from "./stored_stat.ts";
 
 export interface FoundDifference extends Difference {
   /** True if the znode is on both sides and its data differs. */
   readonly hasOtherData: boolean;
   readonly hasOtherAcl: boolean;
+  /** The fields of the stat that differ; empty unless stats are compared. */
+  readonly otherFields: readonly StatField[];
   /** True if the znode is not world-readable on at least one side. */
   readonly isProtected: boolean;
 }
@@ -38,15 +41,18 @@ export async function findDifferences(
   const skipsOwn = root === "/" && (exports.length > 0 || isEnsemble(beforeText) || isEnsemble(afterText));
   const hasDirectory = exports.some((each) => each.path === null);
   const logins = sides[0].logins ?? sides[1].logins ?? null;
-  return compareTrees(sides[0].tree, sides[1].tree, root).flatMap((found): FoundDifference[] => {
+  const hidesKinds = sides.some((side) => side.hidesKinds);
+  return compareTrees(sides[0].tree, sides[1].tree, root, flags.stats).flatMap((found): FoundDifference[] => {
     const { path, before, after } = found;
-    if (skipsOwn && isReservedPath(path)) return [];
+    if (skipsOwn && isReservedPath(path) && !(flags.stats && isInDigest(path))) return [];
     if (hasDirectory && isHidden(path.slice(root === "/" ? 0 : root.length))) return [];
     const isPair = before !== null && after !== null;
     if (exports.length > 0 && !isPair && (before ?? after)!.isEphemeral) return [];
     const hasOtherData = isPair && !isSameData(before.data, after.data, hasDirectory);
     const hasOtherAcl = isPair && !hasDirectory && !isSameAcl(before.acl, after.acl, logins);
-    if (isPair && !hasOtherData && !hasOtherAcl && before.isEphemeral === after.isEphemeral) return [];
+    const otherFields = listOtherFields(found, hidesKinds);
+    const isSame = isPair && !hasOtherData && !hasOtherAcl && before.isEphemeral === after.isEphemeral;
+    if (isSame && otherFields.length === 0) return [];
     // An imported file would get the ACL of its nearest existing ancestor.
     const acls = hasDirectory
       ? sides.map(({ tree }) => findNearestAcl(tree, path))
@@ -57,15 +63,33 @@ export async function findDifferences(
       after: after && hasDirectory ? { ...after, acl: [] } : after,
       hasOtherData,
       hasOtherAcl,
+      otherFields,
       isProtected: acls.some((acl = []) => isProtected(acl)),
     }];
   });
+}
+
+/** Each server writes the znodes below /zookeeper by itself, so the digest leaves them out. */
+function isInDigest(path: string): boolean {
+  return !path.startsWith("/zookeeper/");
+}
+
+function listOtherFields({ path, before, after }: Difference, hidesKinds: boolean): StatField[] {
+  if (!before?.stat || !after?.stat || !isInDigest(path)) return [];
+  const isOwnerKnown = !hidesKinds || before.isEphemeral || after.isEphemeral;
+  return statFields.filter((name) =>
+    before.stat![name] !== after.stat![name] && (name !== "ephemeralOwner" || isOwnerKnown)
+  );
 }
 
 async function loadSides(texts: readonly string[], givenPath: string | undefined, flags: SideFlags) {
   try {
     const read = [await readExport(texts[0]), await readExport(texts[1])];
     const exports = read.filter((each) => each !== null);
+    if (flags.stats && exports.length > 0) {
+      const file = texts[read.indexOf(exports[0])];
+      throw wrongUsage(`${file} is an export, which has no stats: leave out --stats, or name a backup`);
+    }
     const known = givenPath ?? exports.find((each) => each.path !== null)?.path;
     if (known === undefined && exports.length > 0) {
       const directory = texts[read.indexOf(exports[0])];

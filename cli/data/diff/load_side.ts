@@ -13,6 +13,7 @@ import { parentPath } from "../../../src/protocol/path.ts";
 import { encodeTxnBody, encodeTxnHeader } from "../../../src/protocol/txn.ts";
 import type { TxnBody } from "../../../src/protocol/txn_types.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { noZnode } from "../../../src/tree/znode_store.ts";
 import { readBackup } from "../../lib/server_files/read_backup.ts";
 import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
 import { readCredentials } from "../../lib/kit/connect/credentials.ts";
@@ -31,12 +32,14 @@ import { joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.t
 import { readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts";
 import { readDirectory } from "../../lib/subtrees/subtree_directory.ts";
 import { isJsonFile, startsLikeJson, subtreeFromJson } from "../../lib/subtrees/subtree_json.ts";
+import { encodeStoredStat } from "./stored_stat.ts";
 
 const unreadableAcl: readonly Acl[] = [{ scheme: "world", id: "anyone", perms: 0 }];
 
 /** Flags that apply to both sides. */
 export interface SideFlags extends CredentialFlags {
   readonly dataDir?: string;
+  readonly stats?: true;
 }
 
 /** What `zoon shell export` wrote. */
@@ -50,6 +53,8 @@ export interface Side {
   readonly tree: DataTree;
   /** The logins of the session that read a running ensemble; present only if requested. */
   readonly logins?: Logins;
+  /** True for a running server that does not tell which znodes are containers or have a TTL. */
+  readonly hidesKinds?: boolean;
 }
 
 /** @returns Null if the operand is not an export. @throws {CliError} If it is an invalid export. */
@@ -143,11 +148,11 @@ function isConnectionString(text: string): boolean {
   return text.startsWith(srvScheme) || (/^\S+:\d+(,|\/|$)/.test(text) && !/^\d+[:-]/.test(text));
 }
 
-/** @returns The subtree at `path` as a client sees it, without timestamps and versions. */
+/** @returns The subtree at `path` as a client sees it. */
 async function readEnsemble(
   servers: string,
   path: string,
-  flags: CredentialFlags,
+  flags: SideFlags,
   withLogins: boolean,
 ): Promise<Side> {
   const client = await openSession(servers, {
@@ -160,16 +165,32 @@ async function readEnsemble(
     const logins = withLogins ? await readLogins(client) : null;
     // A server that lags behind could show data that another client has replaced.
     if (client.state !== "connectedReadOnly") await client.sync(path);
-    const znodes = await readSubtree(client, path, new AbortController().signal).catch((error: unknown) => {
-      if (error instanceof NoNodeError) return [];
-      throw error;
-    });
-    return { tree: buildTree(path, znodes, await readAclAbove(client, path)), logins };
+    const znodes = await readSubtree(client, path, new AbortController().signal).catch(
+      (error: unknown): ZnodeCopy[] => {
+        if (error instanceof NoNodeError) return [];
+        throw error;
+      },
+    );
+    // The digest covers /zookeeper itself, which a subtree at "/" leaves out.
+    if (flags.stats && path === "/" && client.chroot === "") znodes.push(await readOwnFolder(client));
+    const tree = buildTree(path, znodes, await readAclAbove(client, path));
+    if (!flags.stats) return { tree, logins };
+    for (const znode of znodes) {
+      const ref = tree.store.findPath(joinSubtreePath(path, znode.relativePath));
+      if (ref !== noZnode) tree.store.setStat(ref, encodeStoredStat(znode), 0);
+    }
+    return { tree, logins, hidesKinds: znodes.every(({ kind }) => kind === undefined) };
   } catch (error) {
     throw error instanceof ZkError ? failure(`${servers}: ${error.path ?? path}: ${error.reason}`) : error;
   } finally {
     await client.close();
   }
+}
+
+async function readOwnFolder(client: ZooKeeper): Promise<ZnodeCopy> {
+  const path = "/zookeeper";
+  const [{ data, stat }, { acl }] = await Promise.all([client.getData(path), fetchAcl(client, path)]);
+  return { relativePath: path, data, acl, stat };
 }
 
 /** @returns The ACL of a path's nearest existing ancestor. */

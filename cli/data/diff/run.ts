@@ -24,7 +24,7 @@ export async function runDiff(
   let count = 0;
   for (const found of await findDifferences(before, after, path, flags)) {
     const line = flags.json
-      ? JSON.stringify(differenceToJson(found))
+      ? JSON.stringify(differenceToJson(found, flags.stats === true))
       : formatDifference(found, flags.showData === true);
     output.print(`${line}\n`);
     count++;
@@ -39,7 +39,7 @@ function classifyDifference({ before, after }: Difference): "created" | "changed
 
 /** @returns One line, followed by a diff if the data does not fit on that line. */
 export function formatDifference(difference: FoundDifference, showsData: boolean): string {
-  const { path, before, after, hasOtherData, hasOtherAcl } = difference;
+  const { path, before, after, hasOtherData, hasOtherAcl, otherFields } = difference;
   const isShown = showsData || !difference.isProtected;
   const parts = [classifyDifference(difference), showText(path)];
   let diff: string[] = [];
@@ -57,6 +57,7 @@ export function formatDifference(difference: FoundDifference, showsData: boolean
     if (before.isEphemeral !== after.isEphemeral) {
       parts.push(after.isEphemeral ? "(now ephemeral)" : "(not ephemeral any more)");
     }
+    parts.push(otherFields.map((name) => `${name} ${before.stat![name]} -> ${after.stat![name]}`).join(", "));
   }
   return [parts.filter((part) => part !== "").join("  "), ...diff].join("\n");
 }
@@ -65,11 +66,12 @@ function showValue(data: Uint8Array | null): string {
   return data === null ? "(no data)" : data.length === 0 ? "(empty)" : formatDataExcerpt(data);
 }
 
-function differenceToJson(difference: Difference) {
-  const { path, before, after } = difference;
+function differenceToJson(difference: FoundDifference, withStats: boolean) {
+  const { path, before, after, otherFields } = difference;
   return {
     change: classifyDifference(difference),
     path,
+    ...withStats && { fields: otherFields },
     before: stateToJson(before),
     after: stateToJson(after),
   };
@@ -80,5 +82,6 @@ function stateToJson(state: ZnodeState | null) {
     data: state.data === null ? null : toBase64(state.data),
     acl: state.acl,
     ephemeral: state.isEphemeral,
+    stat: state.stat,
   };
 }
