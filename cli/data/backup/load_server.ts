@@ -48,7 +48,7 @@ export async function loadServer(source: string, mustServe: boolean): Promise<Lo
   });
   if (cursor !== null) return { tree: changed, cursor };
   for (let tries = 1; tries <= triesMax; tries++) {
-    const tree = loadData(config, dirs);
+    const tree = loadData(config, { dirs });
     if ("problem" in tree) {
       throw failure(
         `${tree.problem}. Nothing was saved. ${suggestOtherMember(config)}`,

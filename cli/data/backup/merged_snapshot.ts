@@ -31,6 +31,7 @@ import { FileSource } from "../../../src/storage/byte_source.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { isDamage } from "../../../src/storage/errors.ts";
 import { type Compression, listByZxid, parseCompressionFromName } from "../../../src/storage/file_names.ts";
+import { reportMismatch } from "../../lib/kit/files/digest_mismatch.ts";
 import { listTxnChanges } from "../../lib/server_files/look_back/history.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { inspect, readSmallFiles } from "../../../src/storage/recovery/inspect.ts";
@@ -72,7 +73,9 @@ export function mergeSnapshot({ disk, dirs, tree, fieldBytesMax }: MergeOptions)
       untilZxid: paths.lastZxid,
     }, small);
     if (verdict.state === "damaged" || snapshot?.zxid !== newest.zxid || !recordTreeDigest(tree)) return null;
-    return new MergedCursor(tree, paths, disk.open(snapshot.path, "read"), snapshot.path);
+    const file = disk.open(snapshot.path, "read");
+    reportMismatch(tree, dirs);
+    return new MergedCursor(tree, paths, file, snapshot.path);
   } catch (error) {
     if (isDamage(error) || error instanceof DiskError || error instanceof JuteError) return null;
     throw error;

@@ -12,7 +12,6 @@ import { explainStorageError } from "../../lib/server_files/storage_failure.ts";
 import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
 import { type LoadedServer, loadServer } from "./load_server.ts";
 import { NewFile } from "./new_file.ts";
-import { warnOfDigestMismatch } from "../../lib/server_files/digest_mismatch.ts";
 
 export interface SaveFlags extends CredentialFlags {
   readonly server?: string;
@@ -65,7 +64,6 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
 }
 
 async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<Saved> {
-  warnOfDigestMismatch(tree);
   recordTreeDigest(tree);
   const bytes = new SnapshotBytes(
     cursor ?? new TreeSnapshotCursor(tree),

@@ -9,6 +9,7 @@ import { escapeValue } from "../../../src/quorum/properties.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { hasMismatch } from "../../lib/kit/files/digest_mismatch.ts";
 import { loadData } from "../../lib/kit/files/load_data.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
@@ -51,6 +52,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
     throw failure(`The copy in ${directory} is not complete yet: keep zoon mirror running`);
   }
   const copied = `0x${zxidToHex(tree.lastProcessedZxid)}`;
+  const digestDiffers = hasMismatch(tree);
   const target = { ...storage, old: findOldData(nodeDisk, storage.dirs) };
   const oldData = replaceWithTree(tree, [target], { kind: "promote", keepsSessions: true });
   writeFileSync(zooCfg, formatZooCfg(resolve(directory), servers, tree, flags));
@@ -62,6 +64,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
     znodes: tree.store.size,
     config: zooCfg,
     oldData,
+    ...digestDiffers && { digestDiffers },
   };
   writeOut(flags.json ? `${JSON.stringify(promoted)}\n` : formatPromoted(promoted, servers.length));
   return ExitCode.done;
@@ -104,17 +107,23 @@ interface Promoted {
   readonly znodes: number;
   readonly config: string;
   readonly oldData: readonly string[];
+  readonly digestDiffers?: true;
 }
 
+const onlyOldDataShowsMismatch =
+  "The copy differed from the source's digest. Only the old data still shows " +
+  "that: keep the source's data, too, until you have compared both";
+
 function formatPromoted(
-  { directory, copiedZxid, zxid, znodes, config, oldData }: Promoted,
+  { directory, copiedZxid, zxid, znodes, config, oldData, digestDiffers }: Promoted,
   servers: number,
 ): string {
   const start = `zoon server ${quoteForShell(config)}`;
   return [
     `The copy in ${directory} is a new ensemble: ${znodes} znodes, up to zxid ${copiedZxid} of the source`,
     `It begins at ${zxid}. Clients that reach it before their session times out keep their session`,
-    ...oldData.map((path) => `Old data, which you may remove: ${path}`),
+    ...oldData.map((path) => `Old data, which you ${digestDiffers ? "should keep" : "may remove"}: ${path}`),
+    ...digestDiffers ? [onlyOldDataShowsMismatch] : [],
     servers === 0
       ? `Next: ${start}`
       : `Next: copy ${directory} to the same place on each of the ${servers} machines, write the number of its server.N ` +

@@ -68,7 +68,7 @@ export async function recoverQuorum(
     seen: sources.map(({ survivor }) => survivor.old),
   });
   const oldConfig = makeOnlyMember(target.config.configFile!, own);
-  writeOut(formatNextSteps(own.id, gone, zooCfg, [...moved, oldConfig]));
+  writeOut(formatNextSteps(own.id, gone, zooCfg, [...moved, oldConfig], sources));
   return ExitCode.done;
 }
 

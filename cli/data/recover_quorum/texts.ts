@@ -1,6 +1,7 @@
 import { findLostTxns } from "../../../src/consensus/history.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
+import { hasMismatch } from "../../lib/kit/files/digest_mismatch.ts";
 import { getProgramName } from "../../lib/kit/self.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { formatTableLines } from "../../lib/kit/text/table.ts";
@@ -83,6 +84,7 @@ export function formatRecoveryPlan(
     ...(damages.length === 0 ? [] : [
       "- The damaged data is lost, too. If a server with intact data survives, use that one instead.",
     ]),
+    ...describeMismatches(sources).map((line) => `- ${line}`),
     ...(sessions === 0 ? [] : [
       `- All sessions end (${sessions}), with their ephemeral znodes (${tree.ephemerals.count}). Clients reconnect automatically.`,
     ]),
@@ -96,14 +98,24 @@ export function formatNextSteps(
   gone: readonly ServerId[],
   zooCfg: string,
   kept: readonly string[],
+  sources: readonly Source[],
 ): string {
   return joinLines([
     `Server ${own} is the only member now.`,
     ...kept.map((path) => `Old files: ${path}`),
+    ...describeMismatches(sources),
     `Next: start it, for example with: ${getProgramName()} server ${quoteForShell(zooCfg)}`,
     `Then add new servers: see "${getProgramName()} help guide members".`,
     formatOldDataWarning(gone),
   ]);
+}
+
+function describeMismatches(sources: readonly Source[]): string[] {
+  const differing = sources.filter(({ survivor }) => hasMismatch(survivor.tree));
+  return differing.map(({ storage }) => getDataDirectory(storage)).map((directory) =>
+    `The data in ${directory} differs from its digest, and the new ensemble will not report that. ` +
+    "Keep the old files, and a copy of each data directory that you empty."
+  );
 }
 
 function formatOldDataWarning(gone: readonly ServerId[]): string {

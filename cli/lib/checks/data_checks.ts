@@ -10,13 +10,12 @@ import { describeMisplacedData, hasTxns } from "../../../src/storage/recovery/ne
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { type Subtree, SubtreeSearch } from "../../../src/tree/subtree_search.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
-import { dataDirsOf, loadData } from "../kit/files/load_data.ts";
+import { dataDirsOf, loadData, type LoadOptions } from "../kit/files/load_data.ts";
 import { formatBytes } from "../kit/text/quantities.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 import { adviseOnDamage } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { collectLimitFindings } from "../servers/limit_findings.ts";
-import { describeDigestMismatch } from "../server_files/digest_mismatch.ts";
 
 /**
  * A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer.
@@ -56,7 +55,7 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
   if (dataLogDir !== dataDir && nodeDisk.exists(dirs.logs)) checkOwners(dataLogDir, dirs.logs, add);
   // A server creates the directory of its logs, so a missing one counts as empty.
   const disk: AsyncDisk = { ...readDisk, list: (path) => nodeDisk.exists(path) ? readDisk.list(path) : [] };
-  const tree = loadData(config, dirs, ({ isAcceptedKnown, epochsText, problems }, history) => {
+  const onVerdict: LoadOptions["onVerdict"] = ({ isAcceptedKnown, epochsText, problems }, history) => {
     if (history.isLost && config.ensemble !== undefined) {
       add(
         "warning",
@@ -72,7 +71,12 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
       "start it together with the other members: it writes the file again",
       dataDir,
     );
-  }, disk);
+  };
+  const tree = loadData(config, {
+    disk,
+    onVerdict,
+    onMismatch: ({ seen, advice }) => add("warning", seen, advice, dataDir),
+  });
   if ("problem" in tree) {
     const seen = config.ensemble === undefined
       ? "the data cannot be loaded, so the server will not start"
@@ -80,8 +84,6 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
     add("error", `${seen}. ${tree.problem}`, adviseOnDamage({ config, dirs, isConfigured: true }), dataDir);
     return undefined;
   }
-  const mismatch = describeDigestMismatch(tree);
-  if (mismatch !== undefined) add("warning", mismatch.seen, mismatch.advice, dataDir);
   checkSizes(tree, config.limits.frameBytesMax, add);
   checkLimits(tree, config, add);
   return tree;

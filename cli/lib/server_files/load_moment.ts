@@ -18,6 +18,7 @@ import {
 } from "./look_back/past.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { findStorage, noDataError } from "./server_storage.ts";
+import { reportMismatch } from "../kit/files/digest_mismatch.ts";
 import { newTree } from "../kit/new_tree.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 import { readTime, readZxid, showTime } from "../kit/text/times.ts";
@@ -60,7 +61,10 @@ export async function loadMoment(dataDir: string | undefined, moment: string): P
 export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): DataTree {
   return explainStorageErrors(files, () => {
     const tree = newTree();
-    if (zxid !== null && loadPast(files, tree, zxid)) return tree;
+    if (zxid !== null && loadPast(files, tree, zxid)) {
+      reportMismatch(tree, files.dirs);
+      return tree;
+    }
     const reach = findRecoverableRange(files, tree);
     throw failure(
       reach === null

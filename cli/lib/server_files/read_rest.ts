@@ -3,6 +3,7 @@ import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { salvageDataFiles, type Survivor } from "../../../src/storage/recovery/survivor.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
+import { reportMismatch } from "../kit/files/digest_mismatch.ts";
 import { newTree } from "../kit/new_tree.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 import type { ServerStorage } from "./server_storage.ts";
@@ -19,7 +20,9 @@ export function readSurvivingData({ config, dirs }: ServerStorage): Survivor {
   try {
     // The dataLogDir may be missing because its volume is not mounted.
     const logs = nodeDisk.exists(dirs.logs) ? dirs.logs : dirs.snapshots;
-    return salvageDataFiles(readDisk, { ...dirs, logs }, newTree(), config.limits.fieldBytesMax);
+    const survivor = salvageDataFiles(readDisk, { ...dirs, logs }, newTree(), config.limits.fieldBytesMax);
+    reportMismatch(survivor.tree, dirs);
+    return survivor;
   } catch (error) {
     if (error instanceof DiskError) {
       throw failure(`cannot read ${error.path}: ${error.reason}`);

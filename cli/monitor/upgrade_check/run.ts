@@ -11,18 +11,19 @@ import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { isExplainedByCharset } from "../../../src/storage/recovery/txn_replay.ts";
 import { findMisplacedData } from "../../lib/checks/data_checks.ts";
 import { checkConfig } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import { examineServer } from "../../lib/servers/server_evidence.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
+import { seeMismatchSteps, warnOfMismatch } from "../../lib/kit/files/digest_mismatch.ts";
 import { loadData } from "../../lib/kit/files/load_data.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
 import { checkTreeFitsLimit } from "./tree_fit.ts";
-import { warnOfDigestMismatch } from "../../lib/server_files/digest_mismatch.ts";
 
 /** Values of the flags of `zoon upgrade-check`. */
 export interface UpgradeCheckFlags {
@@ -117,6 +118,11 @@ function planForFiles(path: string): UpgradePlan {
   }
 }
 
+const charsetCause = "the charset in which Apache hashes paths explains that";
+const compareFirstAdvice =
+  "txns may be missing from these files, so do not restart their server yet. Compare " +
+  `the files with another member or a backup by zoon diff --stats: ${seeMismatchSteps}`;
+
 /** @throws {DiskError} If the data cannot be read. */
 function planForData(config: ServerConfig, changes: UpgradePlan["changes"]): UpgradePlan {
   const { dataDir, dataLogDir } = config.storage;
@@ -136,7 +142,13 @@ function planForData(config: ServerConfig, changes: UpgradePlan["changes"]): Upg
   if (![dataDir, dataLogDir].some((directory) => nodeDisk.exists(join(directory, "version-2")))) {
     return { obstacles: [], ...first, order: [], changes, data: `${dataDir} has no data yet` };
   }
-  const data = loadData(config);
+  const obstacles: Finding[] = [];
+  const data = loadData(config, {
+    onMismatch({ seen, advice }, tree) {
+      if (isExplainedByCharset(tree)) warnOfMismatch({ seen, advice: `${charsetCause}; ${advice}` });
+      else obstacles.push({ severity: "error", where: dataDir, seen, advice: compareFirstAdvice });
+    },
+  });
   if ("problem" in data) {
     const advice = "restore a backup or, in an ensemble, let the server copy the data from the other members";
     return {
@@ -145,11 +157,11 @@ function planForData(config: ServerConfig, changes: UpgradePlan["changes"]): Upg
       changes,
     };
   }
-  warnOfDigestMismatch(data);
+  if (config.tree.bytesMax === undefined) {
+    obstacles.push(...checkTreeFitsLimit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax)));
+  }
   return {
-    obstacles: config.tree.bytesMax === undefined
-      ? checkTreeFitsLimit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax))
-      : [],
+    obstacles,
     ...first,
     order: [],
     changes,

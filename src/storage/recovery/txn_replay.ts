@@ -65,7 +65,7 @@ export class TxnReplay {
   findDamage(): RecoveryError | null {
     const { contradiction, agreedZxid } = this.#tree.digestAudit;
     if (contradiction === null || !this.#mayLackTxns) return null;
-    if (matchesInAnyLocale(this.#tree, contradiction.expected)) return null;
+    if (isExplainedByCharset(this.#tree)) return null;
     const zxid = zxidToHex(contradiction.zxid);
     const agreed = agreedZxid < 0 ? "" : `, but matched up to txn 0x${zxidToHex(agreedZxid)}`;
     return new RecoveryError(
@@ -85,7 +85,9 @@ export class TxnReplay {
   }
 }
 
-function matchesInAnyLocale({ store, digest }: DataTree, expected: bigint): boolean {
+/** True if the tree differs from its newest digest only because Apache hashed paths in another charset. */
+export function isExplainedByCharset({ store, digest, digestAudit: { contradiction } }: DataTree): boolean {
+  if (contradiction === null) return false;
   const digests = new LocaleDigests();
   const znode = new JuteWriter();
   forEachDescendant(store, store.root, (ref) => {
@@ -99,5 +101,5 @@ function matchesInAnyLocale({ store, digest }: DataTree, expected: bigint): bool
     if (!isDigested(znode.bytes, path, pathLength)) return;
     digests.add(znode.dataView, path, pathLength, data, store.dataLengthOf(ref), 0);
   });
-  return digests.matches(digest, expected);
+  return digests.matches(digest, contradiction.expected);
 }

@@ -112,7 +112,7 @@ describe("an error other than EIO is no damage", () => {
     for (const operation of ["open", "read"]) {
       disk.fault = (call) => call.operation === operation && call.path === pathOf(name) ? "ESTALE" : null;
       expect(() => openDatabase(disk)).toThrow(`${name}: the network file system has a stale file handle`);
-      expect(() => loadData(load({ cfg: "dataDir=/data\nclientPort=2181" }).config, dirs, undefined, disk))
+      expect(() => loadData(load({ cfg: "dataDir=/data\nclientPort=2181" }).config, { dirs, disk }))
         .toThrow("ESTALE");
     }
     disk.fault = null;

@@ -3,6 +3,7 @@ import { loadPast } from "../../../cli/lib/server_files/look_back/past.ts";
 import { statPersistedBytes } from "../../../src/protocol/stat.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { logHeader, zxidBeforeOffset } from "../../../src/storage/log/txn_log_format.ts";
+import { isExplainedByCharset } from "../../../src/storage/recovery/txn_replay.ts";
 import { checkBackup } from "../../../src/storage/snapshots/backup.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { znodeDigest } from "../../../src/tree/digest.ts";
@@ -99,6 +100,18 @@ test.each([
     else load(tree);
     expect(tree.digestMismatches === 0).toBe(expected === "whole");
   }
+});
+
+test.each([
+  ["log /é ascii /a epoch log /b", true],
+  ["log /é latin1 /a own epoch log /b", true],
+  ["log /é ascii /a lost /b epoch log /c", false],
+  ["log /é wrong /a", false],
+])("a charset explains the mismatch of %s: %p", (steps, isExplained) => {
+  const tree = makeTree();
+  recoverFrom(writeFiles(steps), { tree });
+  expect(tree.digestAudit.contradiction).not.toBeNull();
+  expect(isExplainedByCharset(tree)).toBe(isExplained);
 });
 
 test.each([["ascii", true], ["latin1", true], ["wrong", false]])(

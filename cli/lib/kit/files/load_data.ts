@@ -9,6 +9,7 @@ import type { DataVerdict, HistoryVerdict } from "../../../../src/storage/recove
 import type { DataTree } from "../../../../src/tree/data_tree.ts";
 import { newTree } from "../new_tree.ts";
 import { readDisk } from "../text/reading_progress.ts";
+import { type OnMismatch, reportMismatch } from "./digest_mismatch.ts";
 
 /** Loading is retried, since a running server may purge files while they are read. */
 const triesMax = 3;
@@ -16,6 +17,15 @@ const triesMax = 3;
 /** @returns Where a server keeps its data. */
 export function dataDirsOf({ storage: { dataDir, dataLogDir } }: ServerConfig): DataDirs {
   return { snapshots: joinPath(dataDir, "version-2"), logs: joinPath(dataLogDir, "version-2") };
+}
+
+export interface LoadOptions {
+  /** Default: those of the configuration. */
+  readonly dirs?: DataDirs;
+  readonly disk?: AsyncDisk;
+  readonly onVerdict?: (verdict: DataVerdict, history: HistoryVerdict) => void;
+  /** Called if the data differs from its digest. Default: prints a warning. */
+  readonly onMismatch?: OnMismatch;
 }
 
 /**
@@ -26,9 +36,7 @@ export function dataDirsOf({ storage: { dataDir, dataLogDir } }: ServerConfig): 
  */
 export function loadData(
   config: ServerConfig,
-  dirs = dataDirsOf(config),
-  onVerdict?: (verdict: DataVerdict, history: HistoryVerdict) => void,
-  disk: AsyncDisk = readDisk,
+  { dirs = dataDirsOf(config), disk = readDisk, onVerdict, onMismatch }: LoadOptions = {},
 ): DataTree | { readonly problem: string } {
   for (let tries = 1;; tries++) {
     const tree = newTree();
@@ -43,7 +51,9 @@ export function loadData(
         fieldBytesMax: config.limits.fieldBytesMax,
       });
       onVerdict?.(verdict, history);
-      return verdict.state === "damaged" ? { problem: verdict.problems[0] } : tree;
+      if (verdict.state === "damaged") return { problem: verdict.problems[0] };
+      reportMismatch(tree, dirs, onMismatch);
+      return tree;
     } catch (error) {
       if (!(error instanceof DiskError) || (error.code !== "ENOENT" && !isDamage(error))) throw error;
       if (error.code !== "ENOENT" || tries === triesMax) return { problem: `${error.path}: ${error.reason}` };
