@@ -22,6 +22,8 @@ export interface ServerView {
   readonly problem: string | null;
   /** A fault that does not stop the server. `text` includes the remedy. */
   readonly sickness: { readonly cause: "disk" | "standstill" | "port"; readonly text: string } | null;
+  /** A digest mismatch that lasts, with the next step. */
+  readonly mismatch: string | null;
   readonly zxid: string | null;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
   readonly outstanding: number | null;

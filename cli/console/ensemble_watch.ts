@@ -2,6 +2,7 @@
 import { describeElection, readElection } from "../../src/admin/election_text.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
+import { findDigestMismatches } from "../lib/servers/digest_findings.ts";
 import type { NodeView } from "../lib/servers/node_view.ts";
 import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import {
@@ -190,13 +191,15 @@ export class EnsembleWatch {
     server.answered = now;
     const all = this.#servers.map(({ answered }) => answered);
     const sickness = now.sickness ? { cause: now.sickness.cause, text: explainSickness(now.sickness) } : null;
+    const differs = findDigestMismatches([now]).find(({ severity }) => severity === "error");
+    const mismatch = differs === undefined ? null : `${differs.seen}. Next: ${differs.advice}`;
     if (report === undefined) {
       if (this.#ensembleDir !== null) await this.#fetchLauncherStatus(this.#ensembleDir);
       const state = this.#readLauncherState(name) ?? stateOf(now);
       server.last = undefined;
       return this.#recordView(
         server,
-        { ...nothingKnown, server: name, problem: findServerProblem(now, all), sickness, state },
+        { ...nothingKnown, server: name, problem: findServerProblem(now, all), sickness, mismatch, state },
         noFigures,
         lastPolledMs,
       );
@@ -229,6 +232,7 @@ export class EnsembleWatch {
         ? formatWaitReason(waiting)
         : null,
       sickness,
+      mismatch,
       zxid: report.zxid,
       latencyMs: report.latencyMs,
       outstanding: report.outstanding,
@@ -293,6 +297,7 @@ const nothingKnown: ServerView = {
   isCut: false,
   problem: null,
   sickness: null,
+  mismatch: null,
   zxid: null,
   latencyMs: null,
   outstanding: null,

@@ -127,12 +127,13 @@ groups:
           summary: "{{ $labels.instance }} waits {{ printf \"%.0f\" $value }} ms for each fsync"
           description: "Give dataLogDir a disk of its own."
 
+      # Apache's servers have only the count, which grows only while clients write.
       - alert: ZooKeeperDataDiffers
-        expr: increase(digest_mismatches_count[15m]) > 0 or increase(digest_mismatches_count_total[15m]) > 0
+        expr: zoon_digest_differs == 1 or increase(digest_mismatches_count[15m]) > 0 or increase(digest_mismatches_count_total[15m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "The data of {{ $labels.instance }} differs from the digests of its txns"
-          description: "Run `zoon doctor -s HOSTS`. The leader or the majority may be the wrong side, so save a backup of each side, and compare them with `zoon diff`: see `zoon help guide damage`."
+          description: "Run `zoon doctor -s HOSTS`. The leader or the majority may be the wrong side, so save a backup of each side, and compare them with `zoon diff --stats`: see `zoon help guide damage`."
 
       # The metric exists once a znode has used half of its 2^31 numbers.
       - alert: ZooKeeperSequenceNumbersRunOut

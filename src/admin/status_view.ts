@@ -277,8 +277,10 @@ export interface StatusView {
   dataWatchesBySession(): Iterable<readonly [sessionId: SessionId, paths: Iterable<string>]>;
   watchesByPath(kind: "data" | "child"): Iterable<readonly [path: string, sessionIds: Iterable<SessionId>]>;
   quotas(): Iterable<QuotaStatus>;
-  /** True if the newest digest that could be compared differed from the tree's. */
+  /** True if the newest digest that could be compared differed from the tree's, in any process. */
   readonly digestDiffers: boolean;
+  /** The workers with such a mismatch. Empty if the main process has one, as workers copy its tree. */
+  readonly differingWorkers: readonly number[];
   /** Tree digests at the zxids divisible by 128, oldest first. */
   digestHistory(): Iterable<{ readonly zxid: Zxid; readonly digest: bigint }>;
   snapshotDirBytes(): number;

@@ -101,6 +101,7 @@ export function readStatus(options: StatusOptions, ensemble: EnsembleStatus | un
     },
     quotas: () => readQuotas(hub),
     digestDiffers: tree.digestAudit.contradiction !== null,
+    differingWorkers: [],
     digestHistory: () => tree.digestAudit.history,
     snapshotDirBytes: () => database.survey.snapshotDirBytes,
     logDirBytes: () => database.survey.logDirBytes,

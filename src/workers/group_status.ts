@@ -15,11 +15,18 @@ export interface StatusShare {
   readonly dataWatchers: number;
   readonly dataWatches: number;
   readonly metrics: MetricsShare;
+  readonly digest: WorkerDigest;
   readonly limits: readonly LimitUse[];
   readonly connections: readonly ConnectionStatus[];
   readonly connectionExpirySets: readonly ExpirySet<ConnectionStatus>[];
   readonly dataWatchesBySession: readonly (readonly [SessionId, readonly string[]])[];
   readonly childWatchesByPath: readonly (readonly [string, readonly SessionId[]])[];
+}
+
+/** The result of a worker's comparisons of its tree with the digests in txns. */
+export interface WorkerDigest {
+  readonly mismatches: number;
+  readonly differs: boolean;
 }
 
 const listsConnections: ReadonlySet<FourLetterWord> = new Set(["stat", "cons"]);
@@ -42,6 +49,7 @@ export function makeStatusShare(view: StatusView, word: FourLetterWord): StatusS
     dataWatchers: connections,
     dataWatches: watches,
     metrics: view.metrics.exportValues(),
+    digest: { mismatches: view.metrics.digestMismatches.value, differs: view.digestDiffers },
     limits: view.limits,
     connections: listsConnections.has(word) ? [...view.connections()] : [],
     connectionExpirySets: word === "dump" ? view.connectionExpirySets() : [],
@@ -103,6 +111,18 @@ export function mergeStatusShares(main: StatusView, shares: readonly StatusShare
     dataWatchesBySession,
     watchesByPath: (kind) => groupWatchesByPath(main, shares, kind),
   };
+}
+
+/** @param digests By the number of the worker. @returns The status with the workers' digest mismatches. */
+export function mergeWorkerDigests(main: StatusView, digests: ReadonlyMap<number, WorkerDigest>): StatusView {
+  const differing: number[] = [];
+  for (const [index, { mismatches, differs }] of digests) {
+    // Each reading of the status sets this counter anew.
+    main.metrics.digestMismatches.add(mismatches);
+    if (differs) differing.push(index);
+  }
+  if (main.digestDiffers || differing.length === 0) return main;
+  return { ...main, digestDiffers: true, differingWorkers: differing.sort((one, other) => one - other) };
 }
 
 /**

@@ -1,5 +1,12 @@
 import { answerFourLetter, type FourLetterWord, fourLetterWords } from "../admin/four_letter_words.ts";
-import { decodeStatusShare, groupWords, mergeStatusShares, type StatusShare } from "./group_status.ts";
+import {
+  decodeStatusShare,
+  groupWords,
+  mergeStatusShares,
+  mergeWorkerDigests,
+  type StatusShare,
+  type WorkerDigest,
+} from "./group_status.ts";
 import type { StatusView } from "../admin/status_view.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { JuteReader } from "../jute/reader.ts";
@@ -13,8 +20,8 @@ const shareMs = 1000;
 /** A four-letter word that waits for the workers' parts of its answer. */
 interface PendingWord {
   readonly waitingFor: Map<WorkerLink, Pieces>;
-  /** The workers' answers, decoded from JSON. */
-  readonly answers: unknown[];
+  /** The workers' answers, decoded from JSON, by the number of the worker. */
+  readonly answers: Map<number, unknown>;
   readonly timer: Timer;
   finish(): void;
 }
@@ -29,6 +36,11 @@ export class WorkerWords {
   readonly #clock: Clock;
   readonly #workers: () => readonly WorkerLink[];
   readonly #open = new Map<number, PendingWord>();
+  /**
+   * The last answer of each worker. A mismatch must stay visible while its worker is slow, or waits for an
+   * election.
+   */
+  readonly #digests = new Map<number, WorkerDigest>();
   #lastNumber = 0;
 
   /** @param workers Returns the workers that serve clients. */
@@ -55,25 +67,31 @@ export class WorkerWords {
     if (!groupWords.has(word)) return done(status());
     // `srst` and `crst` only reset each process's own statistics, so there is nothing to collect.
     const isReset = word === "srst" || word === "crst";
-    this.#askAll(
-      word,
-      (shares) => done(isReset || shares.length === 0 ? status() : mergeStatusShares(status(), shares)),
-    );
+    this.#askAll(word, (shares) => {
+      if (isReset) return done(status());
+      for (const [index, { digest }] of shares) {
+        // A worker that was replaced counts from 0 again.
+        const mismatches = Math.max(digest.mismatches, this.#digests.get(index)?.mismatches ?? 0);
+        this.#digests.set(index, { ...digest, mismatches });
+      }
+      const view = shares.size === 0 ? status() : mergeStatusShares(status(), [...shares.values()]);
+      done(mergeWorkerDigests(view, this.#digests));
+    });
   }
 
   /** Makes each worker disconnect this percentage of its clients. `done` gets the number disconnected. */
   shed(percentage: number, done: (count: number) => void): void {
     this.#askAll<number>(
       `shed ${percentage}`,
-      (counts) => done(counts.reduce((sum, count) => sum + count, 0)),
+      (counts) => done(counts.values().reduce((sum, count) => sum + count, 0)),
     );
   }
 
-  #askAll<Answer = StatusShare>(question: string, done: (answers: Answer[]) => void): void {
+  #askAll<Answer = StatusShare>(question: string, done: (answers: Map<number, Answer>) => void): void {
     const workers = this.#workers();
-    if (workers.length === 0) return done([]);
+    if (workers.length === 0) return done(new Map());
     const number = ++this.#lastNumber & 0x7fffffff;
-    const answers: Answer[] = [];
+    const answers = new Map<number, Answer>();
     const finish = () => {
       this.#open.delete(number);
       pending.timer.cancel();
@@ -110,7 +128,7 @@ export class WorkerWords {
     const pending = this.#open.get(reader.int());
     const text = pending?.waitingFor.get(worker)?.addPiece(reader) ?? null;
     if (pending === undefined || text === null) return;
-    pending.answers.push(decodeStatusShare(text));
+    pending.answers.set(worker.index, decodeStatusShare(text));
     this.#stopWaitingForWorker(pending, worker);
   }
 

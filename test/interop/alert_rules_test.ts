@@ -90,6 +90,13 @@ const cases: Readonly<Record<string, Case>> = {
     },
     ["DataDiffers a", "ManyElections a", "ConnectionsRefused a"],
   ],
+  "a digest differs while nobody writes, or has differed long ago": [
+    {
+      a: [{ ...leader, zoon_digest_differs: 1, digest_mismatches_count: 1 }],
+      b: [{ ...leader, zoon_digest_differs: 0, digest_mismatches_count: 1 }],
+    },
+    ["DataDiffers a"],
+  ],
   "counters of Apache 3.10 grow": [
     {
       a: [{

@@ -101,6 +101,7 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
       ],
     quotas: () => [],
     digestDiffers: false,
+    differingWorkers: [],
     digestHistory: () => [{ zxid: 0x80, digest: 14239301172n }, { zxid: 0x100, digest: 0xffffffffffffffffn }],
     snapshotDirBytes: () => 457,
     logDirBytes: () => 67109337,
@@ -134,6 +135,8 @@ export function statusWithAllMetrics(): StatusView {
   writes.record(1);
   return statusOf({
     metrics,
+    digestDiffers: true,
+    differingWorkers: [1],
     ensemble: {
       peerState: "leading - broadcast",
       quorumSize: 3,

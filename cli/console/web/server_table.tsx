@@ -28,18 +28,20 @@ function Server({ server, span, control }: {
   readonly span: TimeSpan;
   readonly control: Control | null;
 }) {
-  const { state, isCut, problem, sickness, node, part } = server;
+  const { state, isCut, problem, sickness, mismatch, node, part } = server;
   return (
     <section class="server" role="listitem" aria-label={formatServerName(server)}>
       <h2>
         {formatServerName(server)} <span class={`state ${chooseStateTone(state)}`}>{state}</span>
         {isCut && <span class="state warn">cut off</span>}
         {sickness !== null && <span class="state warn">{sicknessNames[sickness.cause]}</span>}
+        {mismatch !== null && <span class="state bad">digest mismatch</span>}
         {part === "observer" && state !== "observer" && <span class="tag">observer</span>}
       </h2>
       <Strip runs={listStateRuns(server, span)} span={span} />
       {problem !== null && <p class="quiet">{escapeInvisible(problem)}</p>}
       {sickness !== null && <p class="quiet">{escapeInvisible(sickness.text)}</p>}
+      {mismatch !== null && <p class="quiet">{escapeInvisible(mismatch)}</p>}
       {isServing(server) && <Facts server={server} />}
       {control !== null && node !== null && (
         <p class="actions">

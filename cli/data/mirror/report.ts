@@ -8,15 +8,19 @@ import { formatDuration, groupDigits } from "../../lib/kit/text/quantities.ts";
 export interface MirrorReport extends MirrorStatus {
   readonly zxid: string;
   readonly znodes: number;
+  /** Present while the copy differs from the digest in the source's txns. */
+  readonly digestDiffers?: true;
 }
 
 /** @returns The state that a mirror's status shows. */
-export function buildMirrorReport({ ensemble, lastZxid, znodeCount, diskError }: StatusView): MirrorReport {
+export function buildMirrorReport(view: StatusView): MirrorReport {
+  const { ensemble, lastZxid, znodeCount, diskError, digestDiffers } = view;
   const status = ensemble!.mirror!;
   const problem = diskError === undefined
     ? status.problem
     : `${diskError.path}: ${describeDiskError(diskError.code)}`;
-  return { ...status, problem, zxid: `0x${zxidToHex(Math.max(0, lastZxid))}`, znodes: znodeCount };
+  const zxid = `0x${zxidToHex(Math.max(0, lastZxid))}`;
+  return { ...status, problem, zxid, znodes: znodeCount, ...digestDiffers && { digestDiffers } };
 }
 
 /** @returns A line such as `Following server 2 (zk2:2888): zxid 0x500000012, 0 txns behind`. */
@@ -30,5 +34,7 @@ export function formatReportLine(report: MirrorReport): string {
     : behindMs === undefined || behindMs < 1000
     ? ""
     : `, ${formatDuration(behindMs)} behind`;
-  return `${state}${facts}${problem === undefined ? "" : `. ${problem}`}`;
+  // A terminal cuts the line, so the mismatch comes first.
+  const mismatch = report.digestDiffers ? "Digest mismatch. " : "";
+  return `${mismatch}${state}${facts}${problem === undefined ? "" : `. ${problem}`}`;
 }

@@ -2,24 +2,20 @@
  * Reports digests that differ. A mismatch does not say which side is wrong, or that any is. So all servers
  * share one finding, and its advice deletes nothing.
  */
+import { seeMismatchSteps } from "../kit/files/digest_mismatch.ts";
 import type { Finding } from "./finding.ts";
 import type { ServerEvidence } from "./server_evidence.ts";
-
-const guide = 'see "A digest mismatch" in zoon help guide damage';
+import { parseDigestState } from "./server_report.ts";
 
 export function findDigestMismatches(servers: readonly ServerEvidence[]): Finding[] {
   const { standalone = [], members = [] } = Object.groupBy(
     servers,
     ({ figures }) => figures?.get("server_state") === "standalone" ? "standalone" : "members",
   );
-  const findings = standalone.filter(countMismatches).map((server): Finding => ({
-    severity: "error",
-    seen: `its tree differed from the digest in its own txns ${countMismatches(server)} times`,
-    advice:
-      "save its files with zoon backup save, and compare that backup with the running server by zoon diff. " +
-      `Then ${guide}`,
-    where: server.server,
-  }));
+  const findings = [
+    ...standalone.filter(hasMismatch).map(describeStandaloneMismatch),
+    ...servers.flatMap(findWorkerMismatches),
+  ];
   const sides = compareDigests(servers) ?? compareCounts(members);
   if (sides === undefined) return [...findings, ...findPastMismatches(servers)];
   return [...findings, {
@@ -27,8 +23,33 @@ export function findDigestMismatches(servers: readonly ServerEvidence[]): Findin
     where: sides.where,
     seen: `${sides.seen}. The leader or the majority may be the wrong side`,
     advice:
-      "save a backup of each side with zoon backup save, and compare the sides with zoon diff. If the " +
-      `trees are equal, only the digests differ, and nothing is to be done. For the steps, ${guide}`,
+      "save a backup of each side with zoon backup save, and compare the sides with zoon diff --stats at " +
+      `one zxid. Until then, restart or empty no server. For the steps, ${seeMismatchSteps}`,
+  }];
+}
+
+function describeStandaloneMismatch({ server, figures }: ServerEvidence): Finding {
+  const count = figures!.get("digest_mismatches_count");
+  return {
+    severity: "error",
+    seen: `its tree differed from the digest in its own txns ${count} times`,
+    advice: "save its files with zoon backup save, and compare that backup with the running server by " +
+      `zoon diff --stats. Then ${seeMismatchSteps}`,
+    where: server,
+  };
+}
+
+function findWorkerMismatches({ server, figures }: ServerEvidence): Finding[] {
+  const { differingWorkers: workers } = parseDigestState(figures);
+  if (workers === undefined) return [];
+  const names = workers.map((index) => `worker ${index}`).join(" and ");
+  return [{
+    severity: "error",
+    where: server,
+    seen: `the tree of ${names} differs from the digest in a txn, so its clients may read different data`,
+    advice:
+      "save a backup with zoon backup save. If no other server differs, restart this one, and test its " +
+      `machine's memory. For the steps, ${seeMismatchSteps}`,
   }];
 }
 
@@ -50,7 +71,7 @@ function compareDigests(servers: readonly ServerEvidence[]): Sides | undefined {
 
 /** Servers that count mismatches need not agree with each other, and may have had another leader. */
 function compareCounts(servers: readonly ServerEvidence[]): Sides | undefined {
-  const differing = servers.filter(countMismatches);
+  const differing = servers.filter(hasMismatch);
   if (differing.length === 0) return undefined;
   const others = servers.filter(({ figures }) =>
     (figures?.get("digest_differs") ?? figures?.get("digest_mismatches_count")) === "0"
@@ -65,22 +86,22 @@ function compareCounts(servers: readonly ServerEvidence[]): Sides | undefined {
 
 /** A server that rejoins a wrong leader may get its tree. So a mismatch that has ended still gets a note. */
 function findPastMismatches(servers: readonly ServerEvidence[]): Finding[] {
-  const past = servers.filter(({ figures }) => figures?.get("digest_differs") === "0");
+  const past = servers.filter(({ figures }) => parseDigestState(figures).digestDiffers === false);
   return past.length === 0 ? [] : [{
     severity: "note",
     where: listNames(past),
     seen: "there was a digest mismatch at earlier txns, but there is none now",
-    advice: `if you do not know its cause, ${guide}`,
+    advice: `if you do not know its cause, ${seeMismatchSteps}`,
   }];
 }
 
-/** @returns 0 if the mismatches are known to have ended. */
-function countMismatches({ figures }: ServerEvidence): number {
+/** True if the server's main process has had a mismatch that is not known to have ended. */
+function hasMismatch({ figures }: ServerEvidence): boolean {
+  const { digestDiffers, differingWorkers } = parseDigestState(figures);
+  if (digestDiffers !== undefined) return digestDiffers && differingWorkers === undefined;
   // Apache and earlier releases have only the count, which includes data that the server has replaced.
-  const hasEnded = figures?.has("digest_differs")
-    ? figures.get("digest_differs") === "0"
-    : figures?.has("healing_reason") || figures?.has("healed_reason");
-  return hasEnded ? 0 : Number(figures?.get("digest_mismatches_count") ?? 0);
+  const isReplaced = figures?.has("healing_reason") || figures?.has("healed_reason");
+  return !isReplaced && Number(figures?.get("digest_mismatches_count")) > 0;
 }
 
 function listNames(servers: readonly ServerEvidence[], separator = ", "): string {

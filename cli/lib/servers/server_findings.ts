@@ -16,7 +16,7 @@ import {
   parseLimits,
   parseTreeSize,
 } from "./server_report.ts";
-import { frozenRemedy } from "./server_status.ts";
+import { frozenRemedy, readMonitorReport } from "./server_status.ts";
 
 type Fault = Omit<Finding, "where">;
 
@@ -253,11 +253,15 @@ export function findServerFaults(servers: readonly ServerEvidence[], rows = Obje
  */
 export function findUrgentFaults(servers: readonly ServerEvidence[]): Finding[] {
   const urgentRows = Object.values(table).filter(({ isUrgent }) => isUrgent);
+  // Of a server that serves no clients, only a mismatch is added: `status` has already printed its problem.
+  const current = servers.map((each) =>
+    readMonitorReport(each) === null ? { ...each, figures: undefined } : each
+  );
   return [
-    ...findServerFaults(servers, urgentRows),
+    ...findServerFaults(current, urgentRows),
     ...findDigestMismatches(servers),
-    ...findFollowerFaults(servers),
-    ...findNearLimits(servers),
+    ...findFollowerFaults(current),
+    ...findNearLimits(current),
   ];
 }
 

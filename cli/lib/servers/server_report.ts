@@ -171,6 +171,26 @@ export function readMntr(values: ReadonlyMap<string, string>): MonitorReport | n
   };
 }
 
+export interface DigestState {
+  /** True while a mismatch lasts. Apache's servers do not tell, nor do servers that have had no mismatch. */
+  readonly digestDiffers?: boolean;
+  /** The workers that have a mismatch, if the main process has none. */
+  readonly differingWorkers?: readonly number[];
+}
+
+/** Reads the state of the digest from `mntr`, which has it even while the server serves no clients. */
+export function parseDigestState(
+  figures: ReadonlyMap<string, string> = new Map(),
+): DigestState {
+  const workers = [...figures.keys()].flatMap((name) =>
+    /^digest_differs_worker_(\d+)$/.exec(name)?.[1] ?? []
+  );
+  return {
+    ...figures.has("digest_differs") && { digestDiffers: figures.get("digest_differs") === "1" },
+    ...workers.length > 0 && { differingWorkers: workers.map(Number) },
+  };
+}
+
 /** A fault of a follower, as its leader reports it. */
 export type FollowerFault =
   | { readonly serverId: number; readonly blockedQuorumPort: string }

@@ -12,6 +12,7 @@ import { formatStatus } from "./status_text.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { getClientTls } from "../kit/connect/client_tls.ts";
 import { describeOpenPort, type TriedPort, tryPorts } from "./port_probes.ts";
+import { parseDigestState } from "./server_report.ts";
 import type { ServersAnswer } from "./servers_answer.ts";
 
 /**
@@ -89,6 +90,7 @@ function statusToJson(servers: readonly ServerEvidence[]) {
         sickness: sickness && { ...sickness, next: getSicknessRemedy(sickness) },
         failedLookups,
         ...report,
+        ...parseDigestState(status.figures),
         ...(monitor && { ...monitor, waiting: explainWaiting(status, servers) }),
       };
     }),

@@ -59,11 +59,7 @@ export function formatStatus(
   lines.push("");
   const { text, style } = describeLeadership(servers, voters);
   say(text, style);
-  // Skip the figures of a server that serves no clients: its problem is already printed above.
-  const current = servers.map((each) =>
-    readMonitorReport(each) === null ? { ...each, figures: undefined } : each
-  );
-  for (const { severity, where, seen, advice } of findUrgentFaults(current)) {
+  for (const { severity, where, seen, advice } of findUrgentFaults(servers)) {
     say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
   }
   const silent = servers.filter((each) => each.report !== undefined && readMonitorReport(each) === null);

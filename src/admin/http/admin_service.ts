@@ -4,6 +4,7 @@ import type { FourLetterWord } from "../four_letter_words.ts";
 import { notServing } from "../refusal_text.ts";
 import { describeSickness, hasFallenBehind, makeSicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
+import { makeDigestFields } from "../words/mntr.ts";
 import { printJson } from "./jackson.ts";
 import { formatPrometheus } from "./prometheus.ts";
 import { RestoreCommand, type RestoreCommandHost } from "./restore_command.ts";
@@ -117,7 +118,11 @@ export class AdminService {
     const { settings, status } = this.#server.admin;
     status(command.word, (view) => {
       if (!view.serving && command.answersUnserved !== "http" && command.answersUnserved !== "both") {
-        return done(makeCommandReply(makeSicknessFields(view.sickness), name, notServing));
+        const faults = {
+          ...makeSicknessFields(view.sickness),
+          ...(view.digestDiffers && makeDigestFields(view)),
+        };
+        return done(makeCommandReply(faults, name, notServing));
       }
       if (command.name === "shed_connections") return void this.#answerShedConnections(request).then(done);
       const fields = command.fields({ view, settings, parameter: request.parameter });
@@ -130,12 +135,11 @@ export class AdminService {
     status(undefined, (view) => {
       if (!view.serving) return done(makeCommandReply({}, name, notServing));
       const isStreaming = (request.parameter("streaming") ?? "true").toLowerCase() === "true";
-      this.#snapshot.run(
-        snapshots,
-        readCaller(request),
-        isStreaming,
-        (outcome) => done(makeFileReply(name, outcome)),
-      );
+      this.#snapshot.run(snapshots, readCaller(request), isStreaming, (outcome) => {
+        // The snapshot has the digest of its own znodes, so it cannot show a mismatch.
+        const headers = { ...outcome.headers, ...(view.digestDiffers && { digest_differs: "1" }) };
+        done(makeFileReply(name, { ...outcome, headers }));
+      });
     });
   }
 

@@ -31,6 +31,9 @@ export function formatPrometheus(view: StatusView): string {
   out.addValue("process_cpu_seconds_total", "counter", view.process.cpuSeconds());
   out.addValue("process_resident_memory_bytes", "gauge", view.process.residentBytes());
   out.addValue("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
+  out.addValue("zoon_digest_differs", "gauge", Number(view.digestDiffers));
+  const workers = new Map(view.differingWorkers.map((index) => [String(index), 1]));
+  if (workers.size > 0) out.addLabelledValues("zoon_worker_digest_differs", "gauge", "worker", workers);
   const causes = sicknessCauses.map((cause) => [cause, view.sickness?.cause === cause ? 1 : 0] as const);
   out.addLabelledValues("zoon_sick", "gauge", "cause", new Map(causes));
   if (view.ensemble?.leader !== undefined) {

@@ -69,7 +69,7 @@ export function mntr(view: StatusView): string {
   }
   if (view.certificateDaysLeft !== undefined) show("tls_certificate_days_left", view.certificateDaysLeft);
   for (const [cause, count] of view.ensemble?.refusedPeers ?? []) show(`refused_peers_${cause}`, count);
-  if (view.metrics.digestMismatches.value > 0) show("digest_differs", view.digestDiffers ? 1 : 0);
+  lines.push(formatMntrLines(makeDigestFields(view)));
   const healed = view.ensemble?.healed;
   if (healed !== undefined) {
     show("healed_at_ms", healed.atMs);
@@ -107,10 +107,20 @@ export function formatNotServingLines(view: StatusView): string {
   const searches = view.metrics.electionTime.recentCount;
   return newest + formatWaitingLines(view) + formatMntrLines({
     ...makeVoterFields(view),
+    ...(view.digestDiffers && makeDigestFields(view)),
     ...(view.sickness && { sick: 1, ...makeSicknessFields(view.sickness) }),
     ...(elections > 0 && { recent_elections: elections }),
     ...(searches > 0 && { recent_looking_count: searches }),
   });
+}
+
+/** @returns Whether a digest mismatch lasts, and in which workers; nothing if there has been none. */
+export function makeDigestFields(view: StatusView): Record<string, number> {
+  if (view.metrics.digestMismatches.value === 0) return {};
+  return {
+    digest_differs: Number(view.digestDiffers),
+    ...Object.fromEntries(view.differingWorkers.map((index) => [`digest_differs_worker_${index}`, 1])),
+  };
 }
 
 /**

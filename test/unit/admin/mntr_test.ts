@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { formatPrometheus } from "../../../src/admin/http/prometheus.ts";
-import { mntr } from "../../../src/admin/words/mntr.ts";
+import { formatNotServingLines, mntr } from "../../../src/admin/words/mntr.ts";
 import { statusOf } from "../../kit/status.ts";
 
 function valuesOf(text: string): Map<string, string> {
@@ -58,6 +58,16 @@ describe("mntr", () => {
       expect(valuesOf(mntr(view)).get("zk_digest_differs")).toBe(value);
     },
   );
+
+  test("shows a mismatch also while a member serves no clients, and Prometheus has it as a gauge", () => {
+    const ensemble = { peerState: "looking", quorumSize: 3 };
+    const view = statusOf({ ensemble, serving: false, digestDiffers: true });
+    view.metrics.digestMismatches.value = 1;
+    expect(formatNotServingLines(view)).toContain("zk_digest_differs\t1\n");
+    expect(formatPrometheus(view)).toContain("\nzoon_digest_differs 1.0\n");
+    expect(formatNotServingLines({ ...view, digestDiffers: false })).not.toContain("digest");
+    expect(formatPrometheus(statusOf())).toContain("\nzoon_digest_differs 0.0\n");
+  });
 
   test("tells how often a member has recently looked for its leader", () => {
     const view = statusOf({ ensemble: { peerState: "following - broadcast", quorumSize: 3 } });

@@ -35,3 +35,12 @@ test.each([
     "it waits for server 3. It has an empty disk. Next: start server 3",
   );
 });
+
+test.each([
+  ["zk_digest_differs\t1\n", expect.stringMatching(/^its digest has differed .* Next: save a backup/)],
+  ["zk_digest_differs\t1\nzk_digest_differs_worker_2\t1\n", expect.stringContaining("worker 2")],
+  ["zk_digest_differs\t0\n", null],
+])("the console shows a digest mismatch for as long as it lasts: %j", async (mntr, expected) => {
+  expect((await viewOf("Mode: follower\nZxid: 0x1\n", mntr)).mismatch).toEqual(expected);
+  expect((await viewOf(notServing, notServing + mntr)).mismatch).toEqual(expected);
+});

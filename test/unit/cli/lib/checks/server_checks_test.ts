@@ -229,7 +229,7 @@ describe("several servers", () => {
       seen:
         "their digests differ at zxid 0x80: zk1:2181 is alone; zk2:2181 and zk3:2181 agree with each other. " +
         "The leader or the majority may be the wrong side",
-      advice: expect.stringMatching(/^save a backup of each side .* zoon diff/),
+      advice: expect.stringMatching(/^save a backup of each side .* zoon diff --stats at one zxid/),
     }]);
   });
 
@@ -247,6 +247,16 @@ describe("several servers", () => {
     expect(severities(["digest_differs", "1"], ["healed_reason", "a gap"], ["healed_at_ms", "0"])).toEqual([
       "warning",
       "error",
+    ]);
+  });
+
+  test("of which one has workers that differ get a finding that names those", () => {
+    const workers = counting(2, ["digest_differs", "1"], ["digest_differs_worker_1", "1"], [
+      "digest_differs_worker_3",
+      "1",
+    ]);
+    expect(seen(well(1), well(2, workers))).toEqual([
+      expect.stringMatching(/^zk2:2181: the tree of worker 1 and worker 3 differs from the digest/),
     ]);
   });
 

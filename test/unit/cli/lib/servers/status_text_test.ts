@@ -62,6 +62,11 @@ describe("statusText()", () => {
     );
   });
 
+  test("names a mismatch of a server that serves no clients", () => {
+    const servers = [{ ...electing("a:1"), figures: new Map([["digest_differs", "1"]]) }];
+    expect(text(servers)).toContain("a:1: its digest has differed");
+  });
+
   test("says why a server reports no numbers", () => {
     const servers: ServerEvidence[] = [
       electing("a:1"),
