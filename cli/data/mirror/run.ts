@@ -13,7 +13,6 @@ import { loadData } from "../../lib/kit/files/load_data.ts";
 import { hasOutputFailed, writeOut } from "../../lib/kit/output.ts";
 import { progressLine } from "../../lib/kit/text/reading_progress.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { openSession } from "../../lib/kit/connect/session.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
 import { supportsCursorMovement } from "../../lib/kit/text/style.ts";
@@ -21,7 +20,7 @@ import { explainStartError } from "../../lib/servers/start_failure.ts";
 import { makeMirrorStorage, readSource, writeSource } from "./copy_directory.ts";
 import { buildMirrorConfig } from "./mirror_config.ts";
 import { buildMirrorReport, formatReportLine, type MirrorReport } from "./report.ts";
-import { fetchMembers, requireSameEnsemble } from "./source.ts";
+import { askSource, fetchMembers, requireSameEnsemble } from "./source.ts";
 import { checkOpenFileLimit } from "../../lib/servers/open_files.ts";
 
 /** Values of the flags of `zoon mirror`. */
@@ -108,18 +107,15 @@ async function checkSourceAndDirectory(
   if (hasData && earlier === undefined) {
     throw failure(`${directory} has data that zoon mirror did not write: name another directory`);
   }
-  const client = await openSession(source, {}, { forEver: true });
-  try {
+  const copy = hasData ? loadData(config) : undefined;
+  return await askSource(source, async (client) => {
     const membership = await fetchMembers(client);
-    const copy = hasData ? loadData(config) : undefined;
     // A damaged copy needs no check: the leader's data will replace it.
     if (copy !== undefined && !("problem" in copy)) {
       await requireSameEnsemble(client, directory, copy, isSameSource);
     }
     return { membership };
-  } finally {
-    await client.close();
-  }
+  });
 }
 
 /** Reports the mirror's progress until the process ends. */
@@ -144,7 +140,7 @@ async function showProgress(server: RunningServer, json: boolean): Promise<never
   }
 }
 
-const stepOf = ({ phase, leader }: MirrorReport) => `${phase} ${leader}`;
+const stepOf = ({ phase, leader, digestDiffers }: MirrorReport) => `${phase} ${leader} ${digestDiffers}`;
 
 async function fetchReport(server: RunningServer): Promise<MirrorReport> {
   return buildMirrorReport(await new Promise<StatusView>((done) => server.admin.status(undefined, done)));

@@ -1,9 +1,37 @@
-import { NoAuthError, type ZooKeeper } from "../../../mod.ts";
+import { setTimeout } from "node:timers/promises";
+import {
+  ConnectionLossError,
+  NoAuthError,
+  SessionExpiredError,
+  SessionMovedError,
+  type ZooKeeper,
+} from "../../../mod.ts";
 import { isWildcard, type Membership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { openSession } from "../../lib/kit/connect/session.ts";
 import { failure } from "../../lib/kit/errors.ts";
+import { writeErr } from "../../lib/kit/output.ts";
 import { collectEvidence, isSameEnsemble } from "./same_ensemble.ts";
+
+const retryMs = 500;
+
+/** Runs `ask` with a session. Waits until the source serves, and begins again if the connection is lost. */
+export async function askSource<T>(source: string, ask: (client: ZooKeeper) => Promise<T>): Promise<T> {
+  for (let tries = 1;; tries++) {
+    const client = await openSession(source, {}, { forEver: true });
+    try {
+      return await ask(client);
+    } catch (error) {
+      const lost = [ConnectionLossError, SessionExpiredError, SessionMovedError];
+      if (!lost.some((kind) => error instanceof kind)) throw error;
+      if (tries === 1) writeErr(`zoon: the connection to ${source} was lost; trying again\n`);
+    } finally {
+      await client.close();
+    }
+    await setTimeout(retryMs);
+  }
+}
 
 /**
  * Asks a server for the members of its ensemble: their quorum ports send the data.

@@ -216,7 +216,9 @@ export async function runProgram(
       complain(error.message);
       return error.exitCode;
     }
-    const problem = describeUnusableFile(error);
+    // The client is loaded late, since many commands do not need it.
+    const { ZkError } = await import("../../../src/client/errors.ts");
+    const problem = error instanceof ZkError ? error.message : describeUnusableFile(error);
     if (problem !== undefined) {
       complain(problem);
       return ExitCode.failed;

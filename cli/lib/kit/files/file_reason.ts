@@ -7,7 +7,8 @@ const callsWithoutPath: ReadonlySet<string | undefined> = new Set(["read", "writ
 export function describeFileSystemError(error: unknown): string | undefined {
   if (error instanceof DiskError) return error.reason;
   const { code, path, syscall } = error as NodeJS.ErrnoException;
-  if (code === undefined || !path && !callsWithoutPath.has(syscall)) return undefined;
+  // An error of ZooKeeper has a path, too, but its code is a number.
+  if (typeof code !== "string" || !path && !callsWithoutPath.has(syscall)) return undefined;
   const reason = describeDiskError(code as DiskErrorCode);
   // Without a path, an error that has no explanation may be that of a socket or a pipe.
   return reason === code && !path ? undefined : reason;
