@@ -9,7 +9,7 @@ import { WireSession } from "../wire/session.ts";
 export const superCfg: Record<string, string> = {
   "DigestAuthenticationProvider.superDigest": "super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
 };
-const superCredentials = "super:test";
+export const superCredentials = "super:test";
 
 /** One znode; a field each, so that a difference is shown as one. */
 export interface DumpedZnode {
