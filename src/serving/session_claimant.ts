@@ -4,8 +4,6 @@ import type { SessionOwner } from "../session/session_owner.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { ClientRequest } from "./client_request.ts";
 
-export type { SessionOwner };
-
 /**
  * A client that wants to continue its session: its connection, or the worker process with that connection.
  */

@@ -19,6 +19,7 @@ import { LearnerRole } from "../replication/learner/learner_role.ts";
 import { onActiveSessions, sendRenewed } from "../replication/learner/learner_sessions.ts";
 import type { ServerWorkers, WorkerSupport } from "../server/environment.ts";
 import type { Role } from "../serving/role.ts";
+import type { Forwarder } from "../session/session_owner.ts";
 import { WorkerLink } from "./worker_link.ts";
 import { makeSessionIdShare } from "./worker_limits.ts";
 import { type MainRole, onRequest, onRevalidate } from "./worker_requests.ts";
@@ -158,7 +159,7 @@ export class WorkerHub implements ServerWorkers {
     }
   }
 
-  onRefused(from: unknown, request: RefusedRequest): void {
+  onRefused(from: Forwarder, request: RefusedRequest): void {
     if (from instanceof WorkerLink) from.sendRefused(request);
   }
 

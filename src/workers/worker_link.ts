@@ -12,7 +12,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { QuorumLink } from "../replication/quorum_link.ts";
-import type { SessionOwner } from "../serving/session_claimant.ts";
+import type { SessionOwner } from "../session/session_owner.ts";
 
 /** The main process's end of the connection to a worker. */
 export class WorkerLink implements SessionOwner {
