@@ -39,8 +39,19 @@ export function areClientsServed({ probes }: EnsembleView): boolean {
   return probes.at(-1)?.result === "answered";
 }
 
+interface Summary {
+  readonly text: string;
+  readonly tone: string;
+}
+
 /** @returns A short summary of the ensemble's state. */
-export function summarizeEnsemble(ensemble: EnsembleView): { readonly text: string; readonly tone: string } {
+export function summarizeEnsemble(ensemble: EnsembleView): Summary {
+  const roles = summarizeRoles(ensemble);
+  const differs = ensemble.servers.some(({ mismatch }) => mismatch);
+  return differs ? { text: `${roles.text} · digest mismatch`, tone: "bad" } : roles;
+}
+
+function summarizeRoles(ensemble: EnsembleView): Summary {
   const { servers } = ensemble;
   if (servers.length === 0 || servers.some(({ state }) => state === "not asked yet")) {
     return { text: "…", tone: "" };

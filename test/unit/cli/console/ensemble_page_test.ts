@@ -71,6 +71,10 @@ test("the quorum is explained for each state", () => {
     text: "Server 1 leads · 1 of 2 serving",
     tone: "warn",
   });
+  expect(summary(server(1, "leader"), server(2, "follower", { mismatch: "it differs" }))).toEqual({
+    text: "Server 1 leads · 2 of 2 serving · digest mismatch",
+    tone: "bad",
+  });
   expect(summary(server(1, "looking")).tone).toBe("bad");
   expect(summary(server(1, "unreachable")).text).toBe("No server answers");
 });
