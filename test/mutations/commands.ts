@@ -5,6 +5,15 @@ const verdicts = "test/unit/cli/bench/verdicts_test.ts";
 
 /** The shell, the bench, the client's watches, `zoon watch` and `zoon doctor`. */
 export const commands: readonly Mutation[] = [
+  ...listMutations("cli/data/diff/compare_trees.ts", "test/unit/cli/data/diff/stats_test.ts", {
+    "diff --stats overlooks a znode that differs only in its stat": [
+      "    if (this.#withStats) this.tree.store.writeStatPersisted(ref, writer);\n",
+      "",
+    ],
+  }),
+  ...listMutations("src/workers/worker_words.ts", "test/unit/workers/worker_digest_test.ts", {
+    "a worker's digest mismatch is only a log line": ["mergeWorkerDigests(view, this.#digests)", "view"],
+  }),
   ...listMutations("cli/lib/servers/digest_findings.ts", "test/unit/cli/lib/checks/hash_lists_test.ts", {
     "doctor takes a shorter list of hashes for another tree": [
       "known.every(({ digests }) => digests!.has(each)) && ",
