@@ -19,7 +19,8 @@ import { noZnode, type ZnodeRef } from "./znode_store.ts";
  *             depth first, parents before children
  *   end       the string "/"
  *
- * The root comes first, and every other znode once, after its parent.
+ * The root comes first, and every other znode once, after its parent. Loading keeps the order of siblings, so
+ * that a server lists them as the writer of its snapshot does.
  */
 
 const znodeTailBytes = 8 + statPersistedBytes;
@@ -380,6 +381,7 @@ export class TreeSnapshotLoader {
         bytes,
         stat,
         hash,
+        true,
       );
       tree.onLoaded(ref, aclKey, crc);
     } else tree.onOmitted(aclKey, crc);

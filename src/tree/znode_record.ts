@@ -7,7 +7,7 @@ import type { Zxid } from "../protocol/zxid.ts";
  * The record of a znode in a page of bytes:
  *
  *   0   next        4   next sibling, 0 for none
- *   4   previous    4   previous sibling, 0 for none
+ *   4   previous    4   previous sibling. In a first child: the last sibling during a load, else unused
  *   8   dataLength  4   -1 for null; CellPages marks free cells here
  *   12  head        4   length of the path in 27 bits, and a bit for each group that is present
  *   16  path            near the front, so that a look-up reads one cache line

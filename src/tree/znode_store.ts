@@ -180,6 +180,8 @@ export class ZnodeStore {
    * @param stat 60 bytes of StatPersisted at `stat[statStart]`, big-endian as in a snapshot: czxid mzxid
    *   ctime mtime version cversion aversion ephemeralOwner pzxid.
    * @param hash The path's {@link hash}, if it is known.
+   * @param isLast False puts the znode before its siblings. True puts it behind them, and is for loading: all
+   *   siblings must have been added like that.
    */
   insert(
     parent: ZnodeRef,
@@ -193,6 +195,7 @@ export class ZnodeStore {
     stat: Uint8Array,
     statStart: number,
     hash = this.hash(path, pathStart, pathLength),
+    isLast = false,
   ): ZnodeRef {
     this.sharedLists.onChange(parent);
     this.#records.ensureGroup(parent, groups.children);
@@ -213,12 +216,26 @@ export class ZnodeStore {
     const parentView = this.#records.viewOf(parent);
     const parentAt = this.#records.recordOffsetOf(parent);
     const first = firstChildIn(parentView, parentAt);
+    if (isLast && first !== noZnode) {
+      setChildrenIn(parentView, parentAt, first, 1);
+      this.#linkAsLast(first, ref);
+      return ref;
+    }
     setChildrenIn(parentView, parentAt, ref, 1);
     this.#records.viewOf(ref).setInt32(this.#records.recordOffsetOf(ref) + nextAt, first, true);
     if (first !== noZnode) {
       this.#records.viewOf(first).setInt32(this.#records.recordOffsetOf(first) + previousAt, ref, true);
     }
     return ref;
+  }
+
+  #linkAsLast(first: ZnodeRef, ref: ZnodeRef): void {
+    const firstView = this.#records.viewOf(first);
+    const lastAt = this.#records.recordOffsetOf(first) + previousAt;
+    const last = firstView.getInt32(lastAt, true) || first;
+    firstView.setInt32(lastAt, ref, true);
+    this.#records.viewOf(last).setInt32(this.#records.recordOffsetOf(last) + nextAt, ref, true);
+    this.#records.viewOf(ref).setInt32(this.#records.recordOffsetOf(ref) + previousAt, last, true);
   }
 
   /** Removes a znode without children. The parent's stat stays as it is. */
@@ -234,14 +251,14 @@ export class ZnodeStore {
     const parentAt = this.#records.recordOffsetOf(parent);
     const next = view.getInt32(at + nextAt, true);
     const previous = view.getInt32(at + previousAt, true);
-    if (previous !== noZnode) {
+    const first = firstChildIn(parentView, parentAt);
+    if (ref !== first) {
       this.#records.viewOf(previous).setInt32(this.#records.recordOffsetOf(previous) + nextAt, next, true);
     }
     if (next !== noZnode) {
       this.#records.viewOf(next).setInt32(this.#records.recordOffsetOf(next) + previousAt, previous, true);
     }
-    const first = previous === noZnode ? next : firstChildIn(parentView, parentAt);
-    setChildrenIn(parentView, parentAt, first, -1);
+    setChildrenIn(parentView, parentAt, ref === first ? next : first, -1);
 
     this.#size--;
     this.#approximateBytes -= pathLengthIn(view, at) + Math.max(view.getInt32(at + dataLengthAt, true), 0);
@@ -374,8 +391,8 @@ export class ZnodeStore {
   }
 
   /**
-   * @returns The first child, or {@link noZnode}. With {@link nextSiblingOf} it lists all children, in any
-   *   order.
+   * @returns The first child, or {@link noZnode}. With {@link nextSiblingOf} it lists all children: those
+   *   created since the load, newest first, and then the others in the order of the snapshot.
    */
   firstChildOf(ref: ZnodeRef): ZnodeRef {
     return firstChildIn(this.#records.viewOf(ref), this.#records.recordOffsetOf(ref));

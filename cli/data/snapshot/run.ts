@@ -80,7 +80,7 @@ class SnapshotPrinter {
       const name = ref === store.root ? "/" : nodeName(store.pathOf(ref));
       this.#print(first === noZnode ? "," : ",[");
       this.#print(JSON.stringify({ name, asize: bytes, dsize: bytes, dev: 0, ino: ++number }));
-      for (let child = first; child !== noZnode; child = store.nextSiblingOf(child)) print(child);
+      for (const child of this.#listChildrenBackwards(ref)) print(child);
       if (first !== noZnode) this.#print("]");
     };
     this.#print(`[1,0,${JSON.stringify(head)}`);
@@ -113,9 +113,7 @@ class SnapshotPrinter {
     const indent = "-- ".repeat(level).trimEnd();
     const path = showText(store.pathOf(ref));
     this.#print(`${indent} ${path}\n${indent}   children: ${count}\n${indent}   data: ${bytes}\n`);
-    for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
-      this.#printSizes(child, level + 1, depth);
-    }
+    for (const child of this.#listChildrenBackwards(ref)) this.#printSizes(child, level + 1, depth);
   }
 
   #printZnode(ref: ZnodeRef, withData: boolean): void {
@@ -135,16 +133,22 @@ class SnapshotPrinter {
     );
   }
 
-  /** Yields the znode and its descendants, parents first. */
+  /** Yields the znode and its descendants, in the order of the file. */
   *#walkSubtree(top: ZnodeRef): Generator<ZnodeRef> {
-    const { store } = this.#tree;
     const waiting = [top];
     for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
       yield ref;
-      for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
-        waiting.push(child);
-      }
+      for (const child of this.#listChildrenBackwards(ref)) waiting.push(child);
     }
+  }
+
+  #listChildrenBackwards(ref: ZnodeRef): ZnodeRef[] {
+    const { store } = this.#tree;
+    const children: ZnodeRef[] = [];
+    for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
+      children.push(child);
+    }
+    return children.reverse();
   }
 
   #print(text: string): void {

@@ -5,9 +5,11 @@
  */
 import { describe, expect, test } from "bun:test";
 import { slowTest } from "../../kit/quick_run.ts";
+import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { forEachDescendant } from "../../../src/tree/subtree.ts";
 import { TreeSnapshotCursor, TreeSnapshotLoader } from "../../../src/tree/tree_snapshot.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { Applier, create, dump, makeTree, remove, setData, utf8 } from "../../kit/txns.ts";
@@ -281,6 +283,28 @@ describe("bad snapshots", () => {
       const loader = new TreeSnapshotLoader(make().tree);
       loader.push(bytes, 0, length);
       expect(loader.done).toBe(false);
+    }
+  });
+});
+
+describe("the order of children", () => {
+  function listInOrder({ store }: DataTree): string[] {
+    const paths: string[] = [];
+    forEachDescendant(store, store.root, (ref) => paths.push(store.pathOf(ref)));
+    return paths;
+  }
+
+  test("is the same in a loaded tree, also after more creates and deletes", () => {
+    const random = seededRandom(1);
+    const [live, loaded] = [new Applier(makeTree()), new Applier(makeTree())];
+    for (let step = 0; step < 500; step++) {
+      const paths = listInOrder(live.tree).filter((path) => !path.startsWith("/zookeeper"));
+      const path = ["", ...paths][randomBelow(random, paths.length + 1)];
+      const isLeaf = path !== "" && !paths.some((other) => other.startsWith(`${path}/`));
+      const txn = isLeaf && randomBelow(random, 4) > 0 ? remove(path) : create(`${path}/n${step}`);
+      for (const each of [live, loaded]) each.apply(txn);
+      if (step % 10 === 0) load(loaded.tree, writeAll(new TreeSnapshotCursor(loaded.tree)));
+      expect(listInOrder(loaded.tree)).toEqual(listInOrder(live.tree));
     }
   });
 });
