@@ -68,7 +68,13 @@ function checkSuperUsers(
   algorithm: string,
 ): void {
   const warn = (key: string, rule: string) => {
-    notices.push(makeWarning("No client can log in as this super user", { key, reason: rule }));
+    notices.push(
+      makeWarning(
+        "No client can log in as this super user",
+        { key, reason: rule },
+        `correct the value of ${key}, or remove it if you need no super user`,
+      ),
+    );
   };
   const superDigest = values["DigestAuthenticationProvider.superDigest"];
   const [, digest] = /^[^:]*:([A-Za-z0-9+/]+=*)$/.exec(superDigest ?? "") ?? [];

@@ -11,6 +11,8 @@ export interface ConfigNotice {
   readonly level: LogLevel;
   readonly message: string;
   readonly fields: LogFields;
+  /** What to do about it. `zoon doctor` prints this, and the log does not. */
+  readonly advice: string;
 }
 
 /** What a configuration is built from: checked values, and where they come from. */
@@ -69,8 +71,8 @@ export function makeMissingKeyProblem(
   return { where: file ?? "flags", key, rule: `is not set: ${remedy}` };
 }
 
-export function makeWarning(message: string, fields: LogFields = {}): ConfigNotice {
-  return { level: "warn", message, fields };
+export function makeWarning(message: string, fields: LogFields, advice: string): ConfigNotice {
+  return { level: "warn", message, fields, advice };
 }
 
 /** Adds one warning that lists all keys that are set but have no effect. */
@@ -78,7 +80,8 @@ export function warnAboutUnusedKeys(
   input: ConfigInput,
   isUnused: (key: KnownKey) => boolean,
   message: string,
+  advice: string,
 ): void {
   const unused = [...input.whereOf.keys()].filter(isUnused);
-  if (unused.length > 0) input.notices.push(makeWarning(message, { keys: unused.join(", ") }));
+  if (unused.length > 0) input.notices.push(makeWarning(message, { keys: unused.join(", ") }, advice));
 }

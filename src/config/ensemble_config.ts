@@ -37,14 +37,27 @@ export function buildEnsemble(
       refuseList(input, "observers need a quorum: add participants, or set standaloneEnabled=false");
     }
     notices.push(
-      makeWarning("Only one server is listed: running standalone", { server: membership.servers[0].id }),
+      makeWarning(
+        "Only one server is listed: running standalone",
+        { server: membership.servers[0].id },
+        "no action is needed for a standalone server. For an ensemble, list the other members, too",
+      ),
     );
     return undefined;
   }
 
-  if (voters === 2) notices.push(makeWarning("Two servers cannot tolerate a failure: use at least three"));
-  else if (voters > 2 && voters % 2 === 0) {
-    notices.push(makeWarning("An even number of servers adds no fault tolerance: use an odd number"));
+  if (voters === 2) {
+    notices.push(
+      makeWarning("Two servers cannot tolerate a failure: use at least three", {}, "add a third server"),
+    );
+  } else if (voters > 2 && voters % 2 === 0) {
+    notices.push(
+      makeWarning(
+        "An even number of servers adds no fault tolerance: use an odd number",
+        {},
+        "add a voter, or turn one voter into an observer",
+      ),
+    );
   }
   if ((values.initLimit ?? 0) === 0) problems.push(makeMissingKeyProblem(input, "initLimit", "10"));
   if ((values.syncLimit ?? 0) === 0) problems.push(makeMissingKeyProblem(input, "syncLimit", "5"));
@@ -59,7 +72,11 @@ export function buildEnsemble(
   );
   if (unknown.length > 0) {
     notices.push(
-      makeWarning("preferredLeaders names servers that do not vote", { servers: unknown.join(", ") }),
+      makeWarning(
+        "preferredLeaders names servers that do not vote",
+        { servers: unknown.join(", ") },
+        "name only voters in preferredLeaders",
+      ),
     );
   }
   return buildMemberSettings(input, membership, tickMs);
@@ -188,7 +205,11 @@ function checkServerId(input: ConfigInput, membership: Membership): void {
   } else if (values.peerType !== undefined && (values.peerType === "observer") !== own.observer) {
     const role = own.observer ? "observer" : "participant";
     input.notices.push(
-      makeWarning("peerType does not match the server list, and is ignored", { id: serverId, role }),
+      makeWarning(
+        "peerType does not match the server list, and is ignored",
+        { id: serverId, role },
+        `remove peerType: the line server.${serverId} decides the role`,
+      ),
     );
   }
 }

@@ -67,7 +67,7 @@ function buildAdminPort(input: ConfigInput): HttpPort | undefined {
   if (needsCertificate && !onlyTls) {
     const message =
       "Clients of the HTTP port need no certificate if they connect without TLS. Set admin.forceHttps=true to require TLS";
-    input.notices.push(makeWarning(message, { key: "admin.needClientAuth" }));
+    input.notices.push(makeWarning(message, { key: "admin.needClientAuth" }, "set admin.forceHttps=true"));
   }
   const use = { takesPlain: !onlyTls, clientAuth: needsCertificate ? "need" : "none" } as const;
   const key = onlyTls ? "admin.forceHttps" : "admin.portUnification";

@@ -171,7 +171,14 @@ class FlagReader implements JavaFlags {
   #reportMonitoring(flag: string, where: string): void {
     const message =
       `Zoon has no JMX and loads no Java agents. For Prometheus set metricsProvider.className=${prometheusProvider}`;
-    addOnce(this.notices, makeWarning(message, { line: where, flag }));
+    addOnce(
+      this.notices,
+      makeWarning(
+        message,
+        { line: where, flag },
+        "monitor this server by Prometheus or mntr, and then remove only this flag",
+      ),
+    );
   }
 
   /** Reports a word that cannot be fully evaluated, unless only Java uses it, like `-Xmx$(…)`. */
@@ -213,7 +220,11 @@ class FlagReader implements JavaFlags {
   #warn(part: string, line: string): void {
     addOnce(
       this.notices,
-      makeWarning("Zoon cannot evaluate part of the JVM flags, and ignores it", { line, part }),
+      makeWarning(
+        "Zoon cannot evaluate part of the JVM flags, and ignores it",
+        { line, part },
+        "if that part sets a key of ZooKeeper, set the key in zoo.cfg. Otherwise no action is needed",
+      ),
     );
   }
 }

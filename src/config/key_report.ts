@@ -33,6 +33,10 @@ export const unusedApacheKeys = "These keys of Apache ZooKeeper have no effect i
 export const unknownGuardKeys =
   "Security may differ from Apache's: Zoon does not know these keys, and ignores them";
 
+const unknownGuardAdvice =
+  "if the key is misspelt, correct it. If it is from a newer ZooKeeper, it may restrict clients that Zoon would accept: " +
+  "look up what it does, and remove it only if you do not need it";
+
 const rows: Readonly<Record<string, KeyRow<unknown>>> = knownKeys as Record<string, KeyRow<unknown>>;
 
 /** Apache's classes for authentication. Zoon has the same schemes, and other keys turn them on. */
@@ -79,17 +83,29 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
         key: entry.key,
         line: entry.where,
         ignored: entry.replaces,
-      }));
+      }, "keep only the line with the value that you want"));
     }
     if (key !== undefined) {
       const row = rows[key];
       if (row.isIgnored?.(entry.value)) {
         const fields = { key, value: entry.value, expected: row.expected };
-        notices.push(makeWarning("Ignoring an invalid value", fields));
+        notices.push(
+          makeWarning(
+            "Ignoring an invalid value",
+            fields,
+            `remove the line, which changes nothing. Only ${key}=${row.expected} has an effect`,
+          ),
+        );
       }
       const leftOut = row.listUnusedItems?.(entry.value) ?? [];
       if (leftOut.length > 0) {
-        notices.push(makeWarning("Zoon ignores these obsolete values", { key, values: leftOut.join(", ") }));
+        notices.push(
+          makeWarning(
+            "Zoon ignores these obsolete values",
+            { key, values: leftOut.join(", ") },
+            `remove only these values from ${key}`,
+          ),
+        );
       }
       if (row.isMissed === undefined || !row.isMissed(values[key])) continue;
       if (row.refusal !== undefined) problems.push(describeRefusal(entry, row.refusal));
@@ -129,16 +145,24 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   }
   if (unused.length > 0) {
     notices.push(
-      makeWarning(unusedApacheKeys, { keys: unused.join(", ") }),
+      makeWarning(
+        unusedApacheKeys,
+        { keys: unused.join(", ") },
+        "no action is needed. Keep them if Apache's servers may read this configuration",
+      ),
     );
   }
   if (unknown.length > 0) {
     notices.push(
-      makeWarning("These are not keys of zoo.cfg and have no effect", { keys: unknown.join(", ") }),
+      makeWarning(
+        "These are not keys of zoo.cfg and have no effect",
+        { keys: unknown.join(", ") },
+        "correct their spelling, or remove them if no other program reads them",
+      ),
     );
   }
   if (unknownGuards.length > 0) {
-    notices.push(makeWarning(unknownGuardKeys, { keys: unknownGuards.join(", ") }));
+    notices.push(makeWarning(unknownGuardKeys, { keys: unknownGuards.join(", ") }, unknownGuardAdvice));
   }
   return { problems, notices, misspelt };
 }

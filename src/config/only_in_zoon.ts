@@ -36,12 +36,15 @@ export function reportSettingsApacheIgnores(entries: readonly ConfigEntry[]): Co
         setting: `${isJavaFlag ? "-D" : ""}${key}=${maskIfSecret(key, value)}`,
         line: where,
         remedy: `remove it, or write it as ${form}, which both Zoon and Apache read`,
-      }));
+      }, `if you want this setting, write it as ${form}. Otherwise remove it`));
     }
   }
   if (flags.length === 0) return notices;
   const message =
     "Apache ZooKeeper ignores these keys in zoo.cfg. If Apache servers are in this ensemble or ever open this " +
     "data, start them with the same values in SERVER_JVMFLAGS";
-  return [...notices, makeWarning(message, { flags: flags.join(" ") })];
+  return [
+    ...notices,
+    makeWarning(message, { flags: flags.join(" ") }, "no action is needed if all servers run Zoon"),
+  ];
 }

@@ -60,20 +60,32 @@ export function buildServerConfig(input: ConfigInput) {
   const http = buildHttp(input);
   if (ensemble?.tls === undefined && http.admin?.tls === undefined) {
     const message = "This server does not use TLS with other servers, so these keys have no effect";
-    warnAboutUnusedKeys(input, (key) => key.startsWith("ssl.quorum."), message);
+    warnAboutUnusedKeys(
+      input,
+      (key) => key.startsWith("ssl.quorum."),
+      message,
+      'to turn on TLS between servers, follow "zoon help guide security". Otherwise remove these keys',
+    );
   }
   const client = resolveClientAddress(input, membership, "client");
   const tls = buildTls(input, resolveClientAddress(input, membership, "secureClient"));
   if (tls?.port !== undefined && values.clientPort === undefined) {
     for (const member of findPlaintextMembers(membership)) {
       notices.push(
-        makeWarning("A port is open to everybody", { reason: formatPlaintextPortWarning(member) }),
+        makeWarning(
+          "A port is open to everybody",
+          { reason: formatPlaintextPortWarning(member) },
+          `remove the port without TLS from the line server.${member.id}, unless its clients need that port`,
+        ),
       );
     }
   }
   if (client === undefined && tls?.port === undefined) {
     const { where, key, rule } = makeMissingKeyProblem(input, "clientPort", "2181");
-    notices.push(makeWarning(noClients, { cause: `${where}: ${key} ${rule}` }));
+    const advice = ensemble === undefined
+      ? "set clientPort"
+      : "set clientPort, unless this member need not serve clients";
+    notices.push(makeWarning(noClients, { cause: `${where}: ${key} ${rule}` }, advice));
   }
   const minSessionTimeoutMs = timeoutOrDefault(values.minSessionTimeout, 2 * tickMs);
   const maxSessionTimeoutMs = timeoutOrDefault(values.maxSessionTimeout, 20 * tickMs);

@@ -11,7 +11,11 @@ export function buildStorage(input: ConfigInput) {
   for (const directory of new Set([dataDir, dataLogDir])) {
     if (isRelative(directory)) {
       notices.push(
-        makeWarning("This path is relative. If that is intended, write ./ before it", { path: directory }),
+        makeWarning(
+          "This path is relative. If that is intended, write ./ before it",
+          { path: directory },
+          "write the absolute path of the directory that the server has used so far",
+        ),
       );
     }
   }
@@ -63,7 +67,13 @@ export function buildStorage(input: ConfigInput) {
 /** Raises a value to its minimum, with a notice, as Apache does. */
 function raiseToMinimum(input: ConfigInput, key: KnownKey, value: number, minimum: number): number {
   if (value >= minimum) return value;
-  input.notices.push(makeWarning("A value is too small; the minimum is used", { key, value, minimum }));
+  input.notices.push(
+    makeWarning(
+      "A value is too small; the minimum is used",
+      { key, value, minimum },
+      `set ${key} to ${minimum} or more`,
+    ),
+  );
   return minimum;
 }
 

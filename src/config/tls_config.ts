@@ -104,7 +104,12 @@ export function buildTls(input: ConfigInput, address: ClientAddress | undefined)
   const onClientPort = values["client.portUnification"];
   if (address === undefined && !onClientPort) {
     const message = "Without secureClientPort or client.portUnification these keys have no effect";
-    warnAboutUnusedKeys(input, (key) => key.startsWith("ssl.") && !key.startsWith("ssl.quorum."), message);
+    warnAboutUnusedKeys(
+      input,
+      (key) => key.startsWith("ssl.") && !key.startsWith("ssl.quorum."),
+      message,
+      "set secureClientPort to accept clients by TLS. Otherwise remove these keys",
+    );
     return undefined;
   }
   const entry = findEntry(input, "secureClientPort", "client.portUnification");

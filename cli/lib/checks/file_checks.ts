@@ -2,7 +2,6 @@ import { readdirSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { maskIfSecret } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
-import { unknownGuardKeys } from "../../../src/config/key_report.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { formatMembershipLines } from "../../../src/quorum/membership.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
@@ -28,10 +27,6 @@ interface FileCount {
   readonly bytes: number;
   readonly newestBytes: number;
 }
-
-const unknownGuardAdvice =
-  "if the key is misspelt, correct it. If it is from a newer ZooKeeper, it may restrict clients that Zoon would accept: " +
-  "look up what it does, and remove it only if you do not need it";
 
 const snapshotsMany = 10;
 const movedKeptMs = 8 * 24 * 3600 * 1000;
@@ -104,17 +99,17 @@ export function checkConfig(
   const { config, notices } = loaded;
   // Skip the notices without fields: they are about the number of servers, which checkMembers() reports.
   const findings = notices.filter(({ fields }) => Object.keys(fields).length > 0).map((
-    { message, fields },
+    { message, fields, advice },
   ): Finding => ({
     where: zooCfg,
     seen: `${message}: ${Object.values(fields).join(", ")}`,
     // A notice about JVM flags is only a note: the flags affect only Apache's servers, and zoo.cfg is valid.
-    ...fields.flags === undefined
-      ? {
-        severity: message === noClients && config.ensemble === undefined ? "error" : "warning",
-        advice: message === unknownGuardKeys ? unknownGuardAdvice : "remove or correct the lines",
-      }
-      : { severity: "note", advice: "no action is needed if all servers run Zoon" },
+    severity: fields.flags !== undefined
+      ? "note"
+      : message === noClients && config.ensemble === undefined
+      ? "error"
+      : "warning",
+    advice,
   }));
   const add = createCollector(findings, zooCfg);
   checkAccess(config, add);

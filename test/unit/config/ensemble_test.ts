@@ -287,6 +287,7 @@ describe("standalone or ensemble", () => {
   test("the server list wins over peerType, with a warning", () => {
     const { notices } = load({ cfg: `${base}${three}peerType=observer\n`, serverId: 1 });
     expect(notices).toContainEqual({
+      advice: "remove peerType: the line server.1 decides the role",
       level: "warn",
       message: "peerType does not match the server list, and is ignored",
       fields: { id: 1, role: "participant" },

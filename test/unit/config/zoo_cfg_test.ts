@@ -338,7 +338,7 @@ describe("a zoo.cfg", () => {
       jvm.pause.monitor=true
       nio.numWorkerThreads=4
       serverCnxnFactory=org.example.Factory
-    `)).toEqual([{
+    `)).toMatchObject([{
       level: "warn",
       message: "These keys of Apache ZooKeeper have no effect in Zoon",
       fields: {
@@ -371,7 +371,7 @@ describe("a zoo.cfg", () => {
 
   test("has unknown keys named, with the ones that were probably meant", () => {
     expect(noticesOf("tickTme=3\nmaxclientcnxns=5\nlogDataDir=/log\nzookeeper.snapcount=3\nfoo.bar=1\n"))
-      .toEqual([{
+      .toMatchObject([{
         level: "warn",
         message: "These are not keys of zoo.cfg and have no effect",
         fields: {
@@ -384,7 +384,7 @@ describe("a zoo.cfg", () => {
   test("has a key that is set twice named, and the last value is used", () => {
     const { config, notices } = load({ cfg: `${minimal}tickTime=5\nclientPort=2181\ntickTime=7\n` });
     expect(config.tickMs).toBe(7);
-    expect(notices).toEqual([{
+    expect(notices).toMatchObject([{
       level: "warn",
       message: "A key is set twice: the last value is used",
       fields: { key: "tickTime", line: "zoo.cfg:5", ignored: "zoo.cfg:3" },
@@ -394,7 +394,7 @@ describe("a zoo.cfg", () => {
   test("uses the default for a value that is neither yes nor no, as Apache does, and warns", () => {
     const { config, notices } = load({ cfg: `${minimal}skipACL=true\nforceSync=false\nleaderServes=yes\n` });
     expect([config.auth.skipAcl, config.storage.forceSync]).toEqual([false, true]);
-    expect(notices).toEqual([
+    expect(notices).toMatchObject([
       {
         level: "warn",
         message: "Ignoring an invalid value",

@@ -207,3 +207,39 @@ test("a dataLogDir whose disk is not mounted is reported, also before a start ha
   check();
   expect(seen).toEqual([expect.stringContaining("If the disk of dataLogDir is not mounted, mount it")]);
 });
+
+const tlsStores = ["ssl.keyStore.location=/server.pem", "ssl.trustStore.location=/ca.pem"];
+const quorumStores = tlsStores.map((line) => line.replace("ssl.", "ssl.quorum."));
+
+test.each<[string, string[], string]>([
+  [
+    "Only one server is listed",
+    ["server.1=localhost:2888:3888;2181"],
+    "no action is needed for a standalone",
+  ],
+  ["names servers that do not vote", [...members("a", "b", "c"), "preferredLeaders=4"], "name only voters"],
+  ["peerType does not match", [...members("a", "b", "c"), "peerType=observer"], "remove peerType"],
+  ["A key is set twice", ["snapCount=10", "snapCount=20"], "keep only the line with the value that you want"],
+  ["Ignoring an invalid value", ["skipACL=true"], "remove the line, which changes nothing. Only skipACL=yes"],
+  ["A value is too small", ["snapCount=1"], "set snapCount to 2 or more"],
+  ["This path is relative", ["dataLogDir=log"], "write the absolute path of the directory"],
+  ["no effect in Zoon", ["oraclePath=/oracle"], "no action is needed. Keep them if"],
+  ["not keys of zoo.cfg", ["tickTme=1"], "correct their spelling"],
+  ["Security may differ", ["ssl.future=1"], "if the key is misspelt"],
+  ["but Apache ZooKeeper ignores it", ["zookeeper.snapCount=10"], "if you want this setting, write it as"],
+  ["No client can log in", ["DigestAuthenticationProvider.superDigest=a:b"], "correct the value of Digest"],
+  ["Without secureClientPort", tlsStores, "set secureClientPort"],
+  ["does not use TLS with other servers", quorumStores, "to turn on TLS between servers"],
+  [
+    "obsolete values",
+    [...tlsStores, "secureClientPort=2281", "ssl.enabledProtocols=SSLv3,TLSv1.2"],
+    "remove only these values from ssl.enabledProtocols",
+  ],
+  [
+    "need no certificate if they connect without TLS",
+    [...quorumStores, "admin.portUnification=true", "admin.needClientAuth=true"],
+    "set admin.forceHttps=true",
+  ],
+])("the notice %j has its own advice", (notice, lines, advice) => {
+  expect(examine(lines).seen.split("\n").find((line) => line.includes(notice))).toContain(`→ ${advice}`);
+});
