@@ -34,6 +34,8 @@ export interface ConfigInput {
   readonly serverId: number | undefined;
   /** Returns the text of a file; undefined if the file does not exist. */
   readonly readText: (path: string) => string | undefined;
+  /** True if both paths name one directory. */
+  readonly isSameDirectory: (one: string, other: string) => boolean;
   readonly propertyOf: JavaProperties;
   /** Collects the notices. */
   readonly notices: ConfigNotice[];

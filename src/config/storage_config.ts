@@ -19,13 +19,16 @@ export function buildStorage(input: ConfigInput) {
       );
     }
   }
+  // Under two names, the files of one directory would count twice, and seem to be in the wrong place.
+  const isShared = dataLogDir === dataDir ||
+    input.isSameDirectory(`${dataDir}/version-2`, `${dataLogDir}/version-2`);
   const snapshotEveryKb = values.snapSizeLimitInKb;
   const logFileKb = values.txnLogSizeLimitInKb;
   return {
     /** Directory that contains `myid` and the `version-2` directory for snapshots. */
     dataDir,
-    /** Directory that contains the `version-2` directory for txn logs. */
-    dataLogDir,
+    /** Directory that contains the `version-2` directory for txn logs; `dataDir` if they share that. */
+    dataLogDir: isShared ? dataDir : dataLogDir,
     /** Create the `version-2` directories if they are missing. */
     createDirectories: values["datadir.autocreate"],
     /** Start with an empty database if there is none. */

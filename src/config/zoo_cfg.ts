@@ -48,6 +48,8 @@ export interface ConfigSources extends ConfigFiles {
   readonly isWindows?: boolean;
   /** The properties that Java sets itself, such as `user.home`. */
   readonly builtInProperty?: JavaProperties;
+  /** True if both paths name one directory. If this function is absent, different paths never do. */
+  readonly isSameDirectory?: (one: string, other: string) => boolean;
   /** True for a tool that serves no clients. It ignores JVM security flags that Zoon cannot evaluate. */
   readonly isOffline?: boolean;
 }
@@ -115,6 +117,7 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
     serverId: sources.serverId ??
       readMyId(values.dataDir, sources, serverList.entries.some(({ key }) => isMemberKey(key))),
     readText: (path) => readText(path, sources),
+    isSameDirectory: sources.isSameDirectory ?? (() => false),
     propertyOf,
     notices,
     problems: [],

@@ -27,6 +27,10 @@ export interface DataDirsOptions {
 
 export const versionDirectory = "version-2";
 
+/** Two mounts of a network file system may look like two directories. A move would then destroy the files. */
+export const sameDirectoryAdvice =
+  "But if dataDir and dataLogDir are two mounts of one directory, move nothing, and remove the key dataLogDir";
+
 /**
  * Finds or creates a server's directories (FileTxnSnapLog).
  *
@@ -41,8 +45,8 @@ export function openDataDirs(options: DataDirsOptions): DataDirs {
   };
   for (const directory of new Set([dirs.snapshots, dirs.logs])) prepareDirectory(options, directory);
   if (dirs.snapshots !== dirs.logs) {
-    refuseMisplacedFiles(disk, dirs.logs, "snapshot", "dataLogDir", "dataDir");
-    refuseMisplacedFiles(disk, dirs.snapshots, "log", "dataDir", "dataLogDir");
+    refuseMisplacedFiles(disk, dirs.logs, dirs.snapshots, "snapshot", "dataLogDir", "dataDir");
+    refuseMisplacedFiles(disk, dirs.snapshots, dirs.logs, "log", "dataDir", "dataLogDir");
   }
   return dirs;
 }
@@ -90,6 +94,7 @@ function createDirectoryDurably(disk: Disk, directory: string): void {
 function refuseMisplacedFiles(
   disk: Disk,
   directory: string,
+  otherDirectory: string,
   kind: "log" | "snapshot",
   key: string,
   other: string,
@@ -98,6 +103,7 @@ function refuseMisplacedFiles(
   if (stray === undefined) return;
   throw new DataDirectoryError(
     `${joinPath(directory, stray)} is a ${kind} but is in ${key}: was ${key} or ${other} changed? ` +
-      `Move the ${kind} files to ${other}, or undo the change`,
+      `Move the ${kind} files to ${other}, or undo the change` +
+      (disk.exists(joinPath(otherDirectory, stray)) ? `. ${sameDirectoryAdvice}` : ""),
   );
 }

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { sameDirectoryAdvice } from "../../../src/storage/data_dirs.ts";
 import { type FileKind, listByZxid } from "../../../src/storage/file_names.ts";
 import { dataDirsOf } from "../kit/files/load_data.ts";
 import { findExistingAncestor } from "../server_files/emptied_directory.ts";
@@ -44,7 +45,8 @@ export function checkStart(config: ServerConfig, add: AddFinding): void {
     add(
       "error",
       "dataDir has txn logs or dataLogDir has snapshots, so the server does not start",
-      `move all log.* to ${logs}, and all snapshot.* to ${snapshots}`,
+      `move all log.* to ${logs}, and all snapshot.* to ${snapshots}` +
+        (hasFiles(snapshots, "snapshot") && hasFiles(logs, "snapshot") ? `. ${sameDirectoryAdvice}` : ""),
     );
   }
   const marker = join(dataDir, "initialize");

@@ -5,6 +5,7 @@ import type { ConfigEntry } from "../../../src/config/entries.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { readFile } from "../kit/files/read_file.ts";
 import { getBuiltInProperty } from "../kit/java_properties.ts";
+import { isSameDirectory } from "./same_directory.ts";
 import { configFlags, type ServerFlags } from "./server_flags.ts";
 
 /** Commands of Apache's zkServer.sh. */
@@ -44,6 +45,7 @@ export function collectConfigSources(file: string | undefined, flags: ServerFlag
     readFile,
     absolute: (path) => resolve(path),
     isDirectory,
+    isSameDirectory,
     builtInProperty: getBuiltInProperty,
   };
 }

@@ -91,6 +91,14 @@ describe("a changed dataLogDir", () => {
     expect(refusal(logs, options)).toContain("/srv/data/version-2/log.5 is a log");
   });
 
+  test("may be a second mount of dataDir if both have the file", () => {
+    const disk = new MemoryDisk();
+    disk.put("/srv/log/version-2/snapshot.5", nothing);
+    expect(refusal(disk, { dataLogDir: "/srv/log" })).not.toContain("two mounts");
+    disk.put("/srv/data/version-2/snapshot.5", nothing);
+    expect(refusal(disk, { dataLogDir: "/srv/log" })).toContain("two mounts of one directory, move nothing");
+  });
+
   test("is accepted with other files, and with both kinds in one shared directory", () => {
     const disk = new MemoryDisk();
     disk.put("/srv/data/version-2/snapshot.5", nothing);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { collectConfigSources } from "../../../../../cli/lib/server_files/config_sources.ts";
 import { CliError, ExitCode } from "../../../../../cli/lib/kit/errors.ts";
@@ -103,4 +103,24 @@ describe("the file", () => {
       `${nested}: this is a directory: specify a file in it, such as zoo.cfg`,
     );
   });
+});
+
+test.each([
+  ["a", "a/", true],
+  ["a", "link", true],
+  ["a/new/zk", "link/new/zk", true],
+  ["missing", "dangling", true],
+  ["a", "a/log", false],
+  ["a/one", "link/other", false],
+  ["a", "loop", false],
+])("dataDir=%s and dataLogDir=%s are one directory: %p", (dataDir, dataLogDir, isSame) => {
+  const top = makeTempDir();
+  mkdirSync(join(top, "a"));
+  for (const [name, target] of Object.entries({ link: "a", dangling: "missing", loop: "loop" })) {
+    symlinkSync(target, join(top, name));
+  }
+  const zooCfg = join(top, "zoo.cfg");
+  writeFileSync(zooCfg, `clientPort=1\ndataDir=${top}/${dataDir}\ndataLogDir=${top}/${dataLogDir}`);
+  const { storage } = loadServerConfig(collectConfigSources(zooCfg, defaults)).config;
+  expect(storage.dataLogDir).toBe(`${top}/${isSame ? dataDir : dataLogDir}`);
 });
