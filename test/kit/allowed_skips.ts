@@ -8,4 +8,8 @@ export const allowedSkips: readonly { readonly title: RegExp; readonly reason: s
   { title: /^gtmk answers the trace mask/, reason: "it is for Apache's servers; Zoon has no trace mask" },
   { title: /conforms as a follower of \S+, in the long form$/, reason: nightlyOnly },
   { title: /^a copy of Apache 3\.8$/, reason: nightlyOnly },
+  {
+    title: /^PowerShell inserts each completion/,
+    reason: "Debian has no package of PowerShell; it runs if pwsh is on the PATH",
+  },
 ];

@@ -1,6 +1,5 @@
 import { Argument, Command } from "@commander-js/extra-typings";
 import { writeOut } from "../../lib/kit/output.ts";
-import { findInstalledName } from "../../lib/kit/self.ts";
 import type { ExpectInShell } from "./read_words.ts";
 
 const shells = ["bash", "zsh", "fish", "powershell"] as const;
@@ -12,7 +11,8 @@ it asks the servers that the command would use, and offers nothing if none answe
 Examples:
   $ eval "$(zoon completion bash)"
   $ zoon completion zsh > "\${fpath[1]}/_zoon"
-  $ zoon completion fish > ~/.config/fish/completions/zoon.fish`;
+  $ zoon completion fish > ~/.config/fish/completions/zoon.fish
+  $ zoon completion powershell | Out-String | Invoke-Expression`;
 
 /** `zoon completion SHELL`: prints a tab-completion script for that shell. */
 export function defineCompletionCommand() {
@@ -20,13 +20,7 @@ export function defineCompletionCommand() {
     .description("Print a Tab completion script for your shell.")
     .addArgument(new Argument("<shell>", "the shell to print the script for").choices(shells))
     .addHelpText("after", more)
-    .action(async (shell) => {
-      if (shell !== "powershell") return writeOut((await import("./scripts.ts")).scripts[shell]);
-      // The library's script does not know how zoon was invoked, so pass it this program's path.
-      const path = `'${process.execPath.replaceAll("'", "''").replace(/[$`"]/g, "`$&")}'`;
-      const program = findInstalledName() === undefined ? path : "zoon";
-      (await import("@bomb.sh/tab")).default.setup("zoon", program, shell);
-    });
+    .action(async (shell) => writeOut((await import("./scripts.ts")).scripts[shell]));
 }
 
 /** `zoon complete -- WORDS…`: called by completion scripts. The last word is the one at the cursor. */

@@ -5,7 +5,7 @@
  * Each script calls the program as it was typed, such as `./zoon`: it may not be on the PATH. In Bash and
  * Zsh, `eval` expands a `~` or an alias in that one word.
  *
- * The library's scripts do not quote what they insert, and anybody may choose a znode's name.
+ * Anybody may choose a znode's name, so each shell must quote what it inserts.
  */
 
 /** The script for Bash. It needs no bash-completion package, and runs on the Bash 3.2 of macOS. */
@@ -64,4 +64,36 @@ complete -c zoon -e
 complete -c zoon -f -a '(__zoon_complete)'
 `;
 
-export const scripts = { bash, zsh, fish } as const;
+const powershell = String.raw`# Completion of zoon's commands, flags and paths for PowerShell.
+Register-ArgumentCompleter -Native -CommandName zoon, zoon.exe -ScriptBlock {
+    param($wordToComplete, $command, $cursor)
+    $elements = @($command.CommandElements | Where-Object { $_.Extent.StartOffset -lt $cursor })
+    $words = @($elements | ForEach-Object { if ($_.Value -is [string]) { $_.Value } else { $_.Extent.Text } })
+    if ($elements[-1].Extent.EndOffset -lt $cursor) { $words += '' }
+    # PowerShell would replace only what follows the comma.
+    elseif ($elements[-1].Value -isnot [string] -and $words[-1].Contains(',')) { return '' }
+    $flag = [regex]::Match($words[-1], '^--[^=]+=').Value
+    # Before version 7.3, an empty argument gets lost.
+    if ($words[-1] -eq '' -and $PSNativeCommandArgumentPassing -in $null, 'Legacy') { $words[-1] = '""' }
+    $program, $rest = $words
+    $encoding = [Console]::OutputEncoding
+    try {
+        [Console]::OutputEncoding = [Text.UTF8Encoding]::new()
+        $lines = @(& $program complete '--' $rest 2>$null)
+    } finally {
+        [Console]::OutputEncoding = $encoding
+    }
+    # Without any result, PowerShell offers files. An empty one cancels the completion.
+    if ($lines.Count -eq 1 -and $lines[0] -eq ':4') { return '' }
+    foreach ($line in $lines | Select-Object -SkipLast 1) {
+        $word, $about = $line -split '\t', 2
+        $text = $flag + $word
+        if ($text -notmatch '^[\w/.:=-]+$') {
+            $text = "'" + [Management.Automation.Language.CodeGeneration]::EscapeSingleQuotedStringContent($text) + "'"
+        }
+        [Management.Automation.CompletionResult]::new($text, $word, 'ParameterValue', "$about ")
+    }
+}
+`;
+
+export const scripts = { bash, zsh, fish, powershell } as const;

@@ -15,9 +15,9 @@ const zoon = (...words: string[]) => runProcessSync([process.execPath, main, ...
 
 describe("zoon completion", () => {
   slowTest("prints a script that calls zoon complete, for each shell", () => {
-    for (const shell of ["bash", "zsh", "fish"]) {
+    for (const shell of ["bash", "zsh", "fish", "powershell"]) {
       const { out, code } = zoon("completion", shell);
-      expect(out).toContain(" complete --");
+      expect(out).toMatch(/ complete '?--/);
       expect(code).toBe(0);
     }
   });
