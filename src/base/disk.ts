@@ -1,6 +1,14 @@
 /** Why a disk call failed: the name of the errno, such as ENOSPC; UNKNOWN if there is none. */
 export type DiskErrorCode = Uppercase<string>;
 
+/**
+ * The errors that mean damage. Others may pass, as ESTALE does, or are for the operator to correct, as
+ * missing permissions are. For a damaged inode, ext4 and XFS give EBADMSG (a wrong checksum) or EUCLEAN. Such
+ * a file cannot be renamed, replaced or removed either.
+ */
+const damageCodes: readonly unknown[] = ["EIO", "EBADMSG", "EUCLEAN"];
+const needsRepair = "the file system is damaged, and needs fsck or xfs_repair";
+
 /** Explanations of the errors that an operator can correct. */
 const reasons: Readonly<Record<DiskErrorCode, string | undefined>> = {
   ENOENT: "there is no such file or directory",
@@ -18,6 +26,8 @@ const reasons: Readonly<Record<DiskErrorCode, string | undefined>> = {
   ENAMETOOLONG: "the name is too long",
   EBUSY: "the file or its target is in use, or is a mount point",
   ESTALE: "the network file system has a stale file handle",
+  EBADMSG: needsRepair,
+  EUCLEAN: needsRepair,
 };
 
 /** A disk call failed. This is not a bug in Zoon, so it must always be handled. */
@@ -52,7 +62,13 @@ export function adviseOnDiskError(error: DiskError): string {
   if (["EACCES", "EPERM", "EROFS"].includes(error.code)) {
     return "The user who runs the server must be able to write there";
   }
+  if (reasons[error.code] === needsRepair) return "Unmount it for that repair, and try again";
   return "Try again. If the error stays, check the path, its mount and the system's log (dmesg)";
+}
+
+/** True if a {@link DiskError}, or an error of `node:fs`, says that a file is damaged. */
+export function isDiskDamage(error: unknown): boolean {
+  return error instanceof Error && "code" in error && damageCodes.includes(error.code);
 }
 
 /** True if the disk is full. The call may succeed when there is room again. */

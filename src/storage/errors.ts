@@ -87,8 +87,8 @@ export class DataDirectoryError extends Error {
 }
 
 /**
- * True for an error that shows damaged data. Of a disk's errors only EIO does. Others may pass, as ESTALE
- * does, or are for the operator to correct, as missing permissions are.
+ * True for an error of loading or replay that a repair or a leader's data can heal. Of the disk's errors that
+ * mean damage (`isDiskDamage`), only EIO counts here: a txn log with a damaged inode could not be moved away.
  */
 export function isDamage(error: unknown): error is RecoveryError | CorruptLogError | DiskError {
   return error instanceof RecoveryError || error instanceof CorruptLogError ||

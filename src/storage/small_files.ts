@@ -1,6 +1,6 @@
 /** Files that are read and written in one piece. All functions may throw a `DiskError`. */
 import { parentOf } from "./file_names.ts";
-import { DiskError, type DiskReader } from "../base/disk.ts";
+import { DiskError, type DiskReader, isDiskDamage } from "../base/disk.ts";
 import { attempt, type DiskWork, fileCall, fsyncDirectoryCall, readNow, type ReadWork } from "./disk_work.ts";
 
 /** Maximum length of a text file in a data directory. A longer one is damaged. */
@@ -34,6 +34,16 @@ export function* readTextInSteps(path: string): ReadWork<string | null> {
   } catch (error) {
     // Another process may have removed the file in the meantime.
     if (error instanceof DiskError && error.code === "ENOENT") return null;
+    throw error;
+  }
+}
+
+/** Reads a file that is never empty. @returns "" if the disk reports damage; null if it is missing. */
+export function* readTextUnlessDamaged(path: string): ReadWork<string | null> {
+  try {
+    return yield* readTextInSteps(path);
+  } catch (error) {
+    if (isDiskDamage(error)) return "";
     throw error;
   }
 }

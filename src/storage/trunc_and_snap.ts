@@ -141,7 +141,8 @@ export class TruncAndSnap {
     const { dirs, tree: { lastProcessedZxid: zxid, digestMismatches }, log, committedLog, trace } =
       this.#options;
     // After a mismatch, the old files may be the only ones with the right znodes.
-    const moved = this.#makeMovedFiles(digestMismatches === 0 && isRedundant(old, leader));
+    const isKeptBriefly = digestMismatches === 0 && isRedundant(old, leader);
+    const moved = this.#makeMovedFiles(isKeptBriefly, this.#received?.zxid ?? zxid);
     const received = old.damage === null && !leader.replaces
       ? yield* this.#replaceValidData(leader, moved)
       : yield* this.#replaceInvalidData(old, leader, moved);
@@ -265,9 +266,9 @@ export class TruncAndSnap {
 
   // Handling of the files that a TRUNC or SNAP replaces.
 
-  #makeMovedFiles(isRedundant: boolean): MovedFiles {
+  #makeMovedFiles(isRedundant: boolean, newZxid?: Zxid): MovedFiles {
     const name = makeOldFilesDirName("replaced", this.#options.clock.wallMs());
-    return new MovedFiles(isRedundant ? name + redundantEnding : name);
+    return new MovedFiles(isRedundant ? name + redundantEnding : name, newZxid);
   }
 
   /**

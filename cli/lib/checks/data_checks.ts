@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
+import { join } from "node:path";
 import { computeMemoryShares } from "../../../src/base/memory_budget.ts";
-import { type AsyncDisk, DiskError } from "../../../src/base/disk.ts";
+import { type AsyncDisk, catchDiskError, DiskError, isDiskDamage } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
@@ -16,6 +17,7 @@ import { readDisk } from "../kit/text/reading_progress.ts";
 import { adviseOnDamage } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { collectLimitFindings } from "../servers/limit_findings.ts";
+import { statIfIntact } from "../kit/files/stat_if_intact.ts";
 
 /**
  * A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer.
@@ -52,7 +54,11 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
   }
   if (!nodeDisk.exists(dirs.snapshots)) return undefined;
   checkOwners(dataDir, dirs.snapshots, add);
-  if (dataLogDir !== dataDir && nodeDisk.exists(dirs.logs)) checkOwners(dataLogDir, dirs.logs, add);
+  checkInodes(dirs.snapshots, add);
+  if (dataLogDir !== dataDir && nodeDisk.exists(dirs.logs)) {
+    checkOwners(dataLogDir, dirs.logs, add);
+    checkInodes(dirs.logs, add);
+  }
   // A server creates the directory of its logs, so a missing one counts as empty.
   const disk: AsyncDisk = { ...readDisk, list: (path) => nodeDisk.exists(path) ? readDisk.list(path) : [] };
   const onVerdict: LoadOptions["onVerdict"] = ({ isAcceptedKnown, epochsText, problems }, history) => {
@@ -111,6 +117,16 @@ export function findMisplacedData(config: ServerConfig): string | undefined {
     : describeMisplacedData(nodeDisk, dirs);
 }
 
+/** A server may start without a file whose inode is damaged, but can neither replace nor remove it. */
+function checkInodes(directory: string, add: AddFinding): void {
+  for (const path of nodeDisk.list(directory).map((name) => join(directory, name))) {
+    const error = catchDiskError(() => nodeDisk.sizeOf(path));
+    if (error === null || !isDiskDamage(error)) continue;
+    const advice = "stop the server, unmount the file system, and repair it";
+    add("error", `this file cannot be used: ${error.reason}`, advice, path);
+  }
+}
+
 /** After a start as root, the server's own user can no longer write its files. */
 function checkOwners(directory: string, data: string, add: AddFinding): void {
   const owner = statSync(directory).uid;
@@ -120,7 +136,7 @@ function checkOwners(directory: string, data: string, add: AddFinding): void {
       path
     ),
   ];
-  const foreign = paths.filter((path) => (statSync(path, { throwIfNoEntry: false })?.uid ?? owner) !== owner);
+  const foreign = paths.filter((path) => (statIfIntact(path)?.uid ?? owner) !== owner);
   if (foreign.length === 0) return;
   add(
     "error",

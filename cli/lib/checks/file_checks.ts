@@ -20,6 +20,7 @@ import { checkListedPorts } from "./open_port_checks.ts";
 import { checkMembers } from "./server_checks.ts";
 import { findDataNearConfig } from "../server_files/data_near_config.ts";
 import { findRunningServerPid } from "../server_files/data_user.ts";
+import { statIfIntact } from "../kit/files/stat_if_intact.ts";
 
 /** Number and size of the files of one kind in a data directory. */
 interface FileCount {
@@ -213,7 +214,7 @@ function countFiles(directory: string, kind: "snapshot" | "log"): FileCount {
   for (const name of listDirectory(place)) {
     const zxid = parseZxidFromName(name, kind);
     if (zxid === null) continue;
-    const { size } = statSync(join(place, name), { throwIfNoEntry: false }) ?? { size: 0 };
+    const { size } = statIfIntact(join(place, name)) ?? { size: 0 };
     count++;
     bytes += size;
     if (zxid > newest) [newest, newestBytes] = [zxid, size];

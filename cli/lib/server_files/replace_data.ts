@@ -15,6 +15,7 @@ import {
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import type { ServerStorage } from "./server_storage.ts";
 import { explainStorageError } from "./storage_failure.ts";
+import { statIfIntact } from "../kit/files/stat_if_intact.ts";
 
 /** A server whose data is replaced. */
 export interface Target extends ServerStorage {
@@ -100,7 +101,7 @@ function chownToDataDirOwner(dataDir: string, directories: readonly string[]): v
   if (process.getuid?.() !== 0 || uid === 0) return;
   for (const directory of directories) {
     for (const path of [directory, ...readdirSync(directory).map((name) => join(directory, name))]) {
-      chownSync(path, uid, gid);
+      if (statIfIntact(path) !== undefined) chownSync(path, uid, gid);
     }
   }
 }

@@ -4,6 +4,7 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
 import { findUser, type SystemUser } from "../../lib/kit/process/system_users.ts";
 import type { Plan } from "./plan.ts";
+import { statIfIntact } from "../../lib/kit/files/stat_if_intact.ts";
 
 const imageUser = "zookeeper";
 
@@ -54,7 +55,7 @@ export function switchToUser(user: SystemUser, plan: Plan, command: readonly str
 
 /** Changes the owner of a file, or of a directory and its contents. */
 export function changeOwner(path: string, user: SystemUser): void {
-  const stat = lstatSync(path, { throwIfNoEntry: false });
+  const stat = statIfIntact(path, lstatSync);
   if (stat === undefined || stat.isSymbolicLink()) return;
   runIfPermitted(() => {
     if (stat.uid !== user.uid) chownSync(path, user.uid, user.gid);

@@ -13,9 +13,8 @@ import type { DiskReader } from "../../base/disk.ts";
 import { epochMax, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { adler32 } from "../adler32.ts";
 import { joinPath } from "../file_names.ts";
-import { readTextInSteps, writeAtomically } from "../small_files.ts";
+import { readTextUnlessDamaged, writeAtomically } from "../small_files.ts";
 import { type DiskWork, readNow, type ReadWork } from "../disk_work.ts";
-import { isDamage } from "../errors.ts";
 
 /**
  * The accepted one comes first, and is written first: with that alone, a new server finds the right current
@@ -57,12 +56,7 @@ export function readEpoch(disk: DiskReader, directory: string, name: EpochName):
 
 /** The generator form of {@link readEpoch}. */
 export function* readEpochInSteps(directory: string, name: EpochName): ReadWork<EpochFile> {
-  try {
-    return parseEpochFile(name, yield* readTextInSteps(joinPath(directory, name)));
-  } catch (error) {
-    if (isDamage(error)) return damaged;
-    throw error;
-  }
+  return parseEpochFile(name, yield* readTextUnlessDamaged(joinPath(directory, name)));
 }
 
 function parseEpochFile(name: EpochName, text: string | null): EpochFile {

@@ -34,12 +34,12 @@
  * ignore the other words.
  */
 import { crc32 } from "../../base/crc32.ts";
-import { type DiskReader, ignoreDiskError } from "../../base/disk.ts";
+import type { DiskReader } from "../../base/disk.ts";
 import { decisionKinds, type History, type HistoryEntry } from "../../protocol/data_summary.ts";
 import { makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import type { DiskWork } from "../disk_work.ts";
+import { type DiskWork, readNow } from "../disk_work.ts";
 import { historyCopyName, historyName, joinPath } from "../file_names.ts";
-import { overwriteFile, readText, writeAtomically } from "../small_files.ts";
+import { overwriteFile, readTextUnlessDamaged, writeAtomically } from "../small_files.ts";
 
 export interface StoredHistory {
   readonly history: History;
@@ -63,8 +63,8 @@ export interface HistoryFile {
 export function readHistoryFiles(disk: DiskReader, directory: string): [HistoryFile, HistoryFile] {
   const read = (name: string): HistoryFile => {
     const path = joinPath(directory, name);
-    const text = ignoreDiskError(() => readText(disk, path), "EIO");
-    return { path, content: text === null ? "missing" : parseHistoryFile(text ?? "") };
+    const text = readNow(disk, readTextUnlessDamaged(path));
+    return { path, content: text === null ? "missing" : parseHistoryFile(text) };
   };
   return [read(historyName), read(historyCopyName)];
 }

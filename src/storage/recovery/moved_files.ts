@@ -1,8 +1,8 @@
-import { DiskError } from "../../base/disk.ts";
+import { DiskError, isDiskDamage } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { attempt, type DiskWork, fileCall, fsyncDirectoryCall, type ReadWork } from "../disk_work.ts";
-import { joinPath, listByZxidInSteps, nameOf, parentOf } from "../file_names.ts";
+import { joinPath, listByZxidInSteps, nameOf, parentOf, parseZxidFromName } from "../file_names.ts";
 import { discardFile, renameDurably } from "../small_files.ts";
 
 /**
@@ -43,6 +43,7 @@ export function makeOldFilesDirName(reason: MoveReason, wallMs: number): string 
  */
 export class MovedFiles {
   readonly #name: string;
+  readonly #newZxid: Zxid;
   /** Maps each source directory to the new directory that receives its files. */
   readonly #directories = new Map<string, string>();
   /**
@@ -51,9 +52,13 @@ export class MovedFiles {
    */
   readonly #used = new Set<string>();
 
-  /** @param name Name of the new directory. If it exists, a number is added. */
-  constructor(name: string) {
+  /**
+   * @param name Name of the new directory. If it exists, a number is added.
+   * @param newZxid Of the snapshot that replaces the files, if there is one.
+   */
+  constructor(name: string, newZxid: Zxid = 0) {
     this.#name = name;
+    this.#newZxid = newZxid;
   }
 
   /**
@@ -64,12 +69,22 @@ export class MovedFiles {
     return [...this.#used];
   }
 
+  /**
+   * True for a snapshot that is older than the new one. It may stay if its inode is damaged, so that it
+   * cannot be moved: a start prefers the new one, also after fsck.
+   */
+  mayStay(path: string): boolean {
+    return (parseZxidFromName(nameOf(path), "snapshot") ?? Infinity) < this.#newZxid;
+  }
+
   /** @throws {DiskError} */
   *move(path: string): DiskWork {
     try {
       yield* this.#moveTo(yield* this.#findDirectoryFor(path), path);
     } catch (error) {
-      if (!(error instanceof DiskError) || error.code !== "EXDEV") throw error;
+      if (!(error instanceof DiskError)) throw error;
+      if (isDiskDamage(error) && error.path === path && this.mayStay(path)) return;
+      if (error.code !== "EXDEV") throw error;
       yield* this.#abandonDirectory(parentOf(path));
       yield* this.#moveTo(yield* this.#makeDirectory(parentOf(path), parentOf(path)), path);
     }

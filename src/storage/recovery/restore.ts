@@ -62,8 +62,10 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
     files: [...listByZxid(disk, directory, "log"), ...listByZxid(disk, directory, "snapshot")],
     copies: listCopies(disk, directory).map((name) => joinPath(directory, name)),
   }));
+  // A file with a damaged inode is listed, but cannot be looked up.
+  const listed = disk.list(snapshots);
   const existing = (names: readonly string[]) =>
-    names.map((name) => joinPath(snapshots, name)).filter((path) => disk.exists(path));
+    names.filter((name) => listed.includes(name)).map((name) => joinPath(snapshots, name));
   const files = [
     ...existing(epochNames),
     ...dated.flatMap(({ files, copies }) => [...files.map(({ path }) => path), ...copies]),
@@ -141,6 +143,9 @@ export function* replaceDataInSteps({ dirs, tree, history, old, aside }: NewData
   assert(history.at(-1)?.decision?.begins === tree.lastProcessedZxid, "new data begins with a decision");
   assert(epochOf(tree.lastProcessedZxid) > old.epoch, "new data is newer than all old files");
   const directory = dirs.snapshots;
+  const moved = new MovedFiles(aside, tree.lastProcessedZxid);
+  // A file with a damaged inode cannot be moved. This call fails for it, before anything has changed.
+  for (const path of old.files) if (!moved.mayStay(path)) yield { op: "exists", path };
   yield { op: "makeDirectory", path: directory };
   yield fsyncDirectoryCall(parentOf(directory));
   if (old.files.length === 0) yield* removeLeftovers(dirs);
@@ -151,7 +156,6 @@ export function* replaceDataInSteps({ dirs, tree, history, old, aside }: NewData
     packer: null,
     withLastZxid: true,
   });
-  const moved = new MovedFiles(aside);
   for (const path of old.files) yield* moved.move(path);
   if (yield* fileCall({ op: "exists", path: dirs.logs })) yield fsyncDirectoryCall(dirs.logs);
   yield* writeHistory(directory, { history, committed: tree.lastProcessedZxid, isStopped: true });

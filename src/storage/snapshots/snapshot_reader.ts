@@ -1,4 +1,4 @@
-import { DiskError, type DiskReader } from "../../base/disk.ts";
+import { type DiskError, type DiskReader, isDiskDamage } from "../../base/disk.ts";
 import { JuteError } from "../../jute/reader.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { TreeSnapshotLoader, type ZnodeChoice } from "../../tree/tree_snapshot.ts";
@@ -79,7 +79,7 @@ export function* listCompleteSnapshotsInSteps(directory: string): ReadWork<Dated
 
 /** True for the error of a snapshot that is damaged, or that the disk cannot read. */
 export function isUnusable(error: unknown): error is BadSnapshotError | DiskError {
-  return error instanceof BadSnapshotError || (error instanceof DiskError && error.code === "EIO");
+  return error instanceof BadSnapshotError || isDiskDamage(error);
 }
 
 /**

@@ -94,7 +94,7 @@ function diskWith(files: Readonly<Record<string, string>> = {}): MemoryDisk {
   return disk;
 }
 
-describe("an error other than EIO is no damage", () => {
+describe("an error that may pass is no damage", () => {
   const names = [
     "snapshot.0",
     "log.100000001",
