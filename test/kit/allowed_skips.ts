@@ -12,4 +12,5 @@ export const allowedSkips: readonly { readonly title: RegExp; readonly reason: s
     title: /^PowerShell inserts each completion/,
     reason: "Debian has no package of PowerShell; it runs if pwsh is on the PATH",
   },
+  { title: /^a damaged inode of ext4 /, reason: "it needs a loop device, which a container may lack" },
 ];

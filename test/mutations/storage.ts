@@ -1,4 +1,4 @@
-import type { Mutation } from "./mutation.ts";
+import { listMutations, type Mutation } from "./mutation.ts";
 
 /** Log, snapshots, epoch files and recovery. */
 export const storage: readonly Mutation[] = [
@@ -149,6 +149,19 @@ export const storage: readonly Mutation[] = [
     to: "",
     noticedBy: ["test/unit/storage/truncation_test.ts"],
   },
+  ...listMutations("src/storage/snapshots/purge.ts", "test/unit/storage/wrong_clocks_test.ts", {
+    "a purge takes the times of txns to rise": [
+      "else if (timeMs <= nowMs + clockSkewMsMax) return false;",
+      "",
+    ],
+    "one txn of an early clock ends all purges": [
+      "else if (timeMs <= nowMs + clockSkewMsMax) return",
+      "else return",
+    ],
+  }),
+  ...listMutations("src/base/disk.ts", "test/unit/storage/damaged_inode_test.ts", {
+    "only EIO is damage": ['["EIO", "EBADMSG", "EUCLEAN"]', '["EIO"]'],
+  }),
   {
     bug: "a purge counts incomplete snapshots among those that it keeps",
     file: "src/storage/snapshots/purge.ts",

@@ -1,10 +1,9 @@
-import { statSync } from "node:fs";
 import { DiskError } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { joinPath } from "../../../src/storage/file_names.ts";
-import { removeOldFile } from "../../../src/storage/recovery/moved_files.ts";
-import { findPurgeableFiles } from "../../../src/storage/snapshots/purge.ts";
+import { findPurgeableFiles, removeOldFiles } from "../../../src/storage/snapshots/purge.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { statIfIntact } from "../../lib/kit/files/stat_if_intact.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { readTime } from "../../lib/kit/text/times.ts";
 import { loadZooCfg, resolveConfigPath } from "../../lib/server_files/installation.ts";
@@ -52,11 +51,14 @@ export async function runPurge(
       nodeDisk,
       findPurgeableFiles({ logs, snapshots }, { keep, sinceMs, nowMs: Date.now() }),
     );
-    for (const path of paths) {
-      const time = times.format(statSync(path).mtimeMs).replaceAll("\u202f", " ");
+    const announce = (path: string) => {
+      const stats = statIfIntact(path);
+      const time = stats === undefined ? "unknown" : times.format(stats.mtimeMs).replaceAll("\u202f", " ");
       writeOut(`${dryRun ? "Would remove" : "Removing"} file: ${time}\t${path}\n`);
-      if (!dryRun) runNow(nodeDisk, removeOldFile(path));
-    }
+      return true;
+    };
+    if (dryRun) paths.forEach(announce);
+    else runNow(nodeDisk, removeOldFiles(paths, announce));
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw failure(error.message);

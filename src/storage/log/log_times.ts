@@ -1,45 +1,58 @@
-import type { DiskReader } from "../../base/disk.ts";
-import { txnHeaderBytes, txnTimeOf } from "../../protocol/txn.ts";
-import type { DatedFile } from "../file_names.ts";
+/**
+ * Reads the times of the txns in a log. A time comes from the clock of the leader that made the txn. That
+ * clock may have been late or early for a while, so the times in the logs need not rise.
+ */
+import { isDiskDamage } from "../../base/disk.ts";
 import { int32At } from "../../jute/int_at.ts";
+import { txnHeaderBytes, txnTimeOf, txnZxidOf } from "../../protocol/txn.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import { adler32 } from "../adler32.ts";
-import { readNow, type ReadWork } from "../disk_work.ts";
+import type { ReadWork } from "../disk_work.ts";
 import { readBytes } from "../small_files.ts";
-import { logEntryContentOffset, logHeaderBytes } from "./txn_log_format.ts";
+import { logEntryContentOffset, logEntryOverhead, logHeaderBytes } from "./txn_log_format.ts";
 
-/** A log is treated as damaged if its first txn is longer than this many bytes. */
-const firstTxnBytesMax = 64 * 1024 * 1024;
+/** A txn that is longer than this many bytes is treated as damaged. */
+const txnBytesMax = 64 * 1024 * 1024;
+const pieceBytes = 256 * 1024;
 
 /**
- * Finds the log with the txns of a time, by binary search over the first txns of the files.
+ * Passes the zxid and time of each txn to `onTxn`, up to the end of the log or to its first damage.
  *
- * @param logs Oldest first.
- * @param timeMs In ms since 1970. Leaders' clocks may differ, so a txn of that time may also be in the log
- *   before or after.
- * @returns Index of the last log that begins at that time or before; -1 if all begin later.
- * @throws {DiskError}
+ * @param onTxn Gets the time in ms since 1970. Returns false to end the reading.
+ * @returns False if `onTxn` has ended the reading.
+ * @throws {DiskError} If a read fails for a reason other than damage.
  */
-export function findLogAt(disk: DiskReader, logs: readonly DatedFile[], timeMs: number): number {
-  return readNow(disk, findLogAtInSteps(logs, timeMs));
-}
-
-/** The generator form of {@link findLogAt}. */
-export function* findLogAtInSteps(logs: readonly DatedFile[], timeMs: number): ReadWork<number> {
-  let low = -1;
-  let high = logs.length;
-  while (high - low > 1) {
-    const middle = (low + high) >> 1;
-    if ((yield* readFirstTime(logs[middle].path)) <= timeMs) low = middle;
-    else high = middle;
+export function* readTxnTimes(
+  path: string,
+  onTxn: (zxid: Zxid, timeMs: number) => boolean,
+): ReadWork<boolean> {
+  let position = logHeaderBytes;
+  let entryBytes = logEntryOverhead;
+  // The first txn is read alone, since many callers want no more.
+  for (;;) {
+    const wanted = position === logHeaderBytes ? entryBytes : Math.max(entryBytes, pieceBytes);
+    const bytes = yield* readUnlessDamaged(path, wanted, position);
+    if (bytes.length < entryBytes) return true;
+    let at = 0;
+    for (entryBytes = logEntryOverhead; at + entryBytes <= bytes.length; entryBytes = logEntryOverhead) {
+      const length = int32At(bytes, at + 8);
+      if (length < txnHeaderBytes || length > txnBytesMax) return true;
+      entryBytes += length;
+      if (at + entryBytes > bytes.length) break;
+      const start = at + logEntryContentOffset;
+      if (adler32(bytes, start, start + length) !== int32At(bytes, at + 4) >>> 0) return true;
+      if (!onTxn(txnZxidOf(bytes, start), txnTimeOf(bytes, start))) return false;
+      at += entryBytes;
+    }
+    position += at;
   }
-  return low;
 }
 
-/** @returns The time of a log's first txn; Infinity for an empty or damaged log. */
-function* readFirstTime(path: string): ReadWork<number> {
-  const header = yield* readBytes(path, logEntryContentOffset, logHeaderBytes);
-  const length = int32At(header, 8);
-  if (length < txnHeaderBytes || length > firstTxnBytesMax) return Infinity;
-  const txn = yield* readBytes(path, length, logHeaderBytes + logEntryContentOffset);
-  return adler32(txn, 0, txn.length) === int32At(header, 4) >>> 0 ? txnTimeOf(txn, 0) : Infinity;
+function* readUnlessDamaged(path: string, bytesMax: number, from: number): ReadWork<Uint8Array> {
+  try {
+    return yield* readBytes(path, bytesMax, from);
+  } catch (error) {
+    if (isDiskDamage(error)) return new Uint8Array();
+    throw error;
+  }
 }

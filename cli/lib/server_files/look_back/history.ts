@@ -14,7 +14,7 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import { listByZxid } from "../../../../src/storage/file_names.ts";
 import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
 import { lacksTxns } from "../../../../src/storage/log/log_reader.ts";
-import { findLogAt } from "../../../../src/storage/log/log_times.ts";
+import { findPlaceInLogs } from "./time_search.ts";
 
 /** A change of one znode, from the txn log. */
 export interface ZnodeChange {
@@ -42,9 +42,6 @@ export interface HistorySearch {
   onBegin?(before: Zxid, next: { readonly zxid: Zxid; readonly timeMs: number }): void;
 }
 
-/** A search by time tolerates this much clock skew between leaders, in ms. */
-const clockSkewMs = 600_000;
-
 /**
  * Searches all logs of a directory for changes of a znode, oldest first. The logs go back to the oldest
  * snapshot that was not purged. On a member of an ensemble the newest txns may not be committed yet.
@@ -60,15 +57,16 @@ export function* readChanges(search: HistorySearch): Generator<ZnodeChange> {
   const isWanted = (changed: string) => changed === path || (below && changed.startsWith(prefix));
   let newest: Zxid = -1;
   let hasBegun = false;
-  const first = sinceMs > 0 ? Math.max(0, findLogAt(disk, logs, sinceMs - clockSkewMs)) : 0;
-  for (let index = first; index < logs.length; index++) {
+  const since = sinceMs > 0 ? findPlaceInLogs(disk, logs, sinceMs - 1) : { zxid: null, firstLog: 0 };
+  for (let index = since.firstLog; index < logs.length; index++) {
     reader.open(logs[index].path, index === logs.length - 1);
     while (reader.next()) {
       if (reader.zxid <= newest) continue;
       const before = newest;
       newest = reader.zxid;
       const timeMs = txnTimeOf(reader.bytes, reader.start);
-      if (timeMs < sinceMs) continue;
+      // A later txn with an earlier time comes from a leader whose clock was late.
+      if (timeMs < sinceMs && newest <= (since.zxid ?? -1)) continue;
       if (!hasBegun || lacksTxns(before, reader)) {
         search.onBegin?.(hasBegun ? before : -1, { zxid: newest, timeMs });
       }

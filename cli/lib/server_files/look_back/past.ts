@@ -17,7 +17,6 @@ import type { DataDirs } from "../../../../src/storage/data_dirs.ts";
 import { MissingTxnsError } from "../../../../src/storage/errors.ts";
 import { type DatedFile, listByZxid } from "../../../../src/storage/file_names.ts";
 import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
-import { findLogAt } from "../../../../src/storage/log/log_times.ts";
 import { LogReader } from "../../../../src/storage/log/log_reader.ts";
 import { TxnReplay } from "../../../../src/storage/recovery/txn_replay.ts";
 import {
@@ -25,6 +24,7 @@ import {
   listCompleteSnapshots,
   loadSnapshot,
 } from "../../../../src/storage/snapshots/snapshot_reader.ts";
+import { findPlaceInLogs } from "./time_search.ts";
 
 /** The location of a server's snapshots and txn logs. */
 export interface PastFiles {
@@ -86,16 +86,9 @@ export function findRecoverableRange({ disk, dirs }: PastFiles, tree: DataTree):
   return null;
 }
 
-/**
- * Finds the newest txn that is not later than a time. Leaders' clocks may differ, so an older txn may have a
- * later time.
- *
- * @returns Null if all txns in the logs are later. @throws {CorruptLogError | DiskError}
- */
+/** @returns The last txn up to a time; null if the logs begin later. @throws {DiskError} */
 export function findZxidAtTime({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
-  const logs = listByZxid(disk, dirs.logs, "log");
-  const index = findLogAt(disk, logs, timeMs);
-  return index < 0 ? null : findLastMoment(disk, logs, index, timeMs)?.zxid ?? null;
+  return findPlaceInLogs(disk, listByZxid(disk, dirs.logs, "log"), timeMs).zxid;
 }
 
 /**
@@ -144,26 +137,11 @@ function findTxnTimeMs({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
 
 function findNewestMoment({ disk, dirs }: PastFiles): Moment | null {
   const logs = listByZxid(disk, dirs.logs, "log");
+  using reader = new LogFileReader({ disk, logger: silentLogger });
   let newest: Moment | null = null;
-  for (let index = logs.length - 1; index >= 0; index--) {
-    newest ??= findLastMoment(disk, logs, index, Infinity);
+  for (let index = logs.length - 1; index >= 0 && newest === null; index--) {
+    reader.open(logs[index].path, index === logs.length - 1);
+    while (reader.next()) newest = { zxid: reader.zxid, timeMs: txnTimeOf(reader.bytes, reader.start) };
   }
   return newest;
-}
-
-/** @returns The newest txn of one log that is not later than `untilMs`. */
-function findLastMoment(
-  disk: Disk,
-  logs: readonly DatedFile[],
-  index: number,
-  untilMs: number,
-): Moment | null {
-  using reader = new LogFileReader({ disk, logger: silentLogger });
-  reader.open(logs[index].path, index === logs.length - 1);
-  let last: Moment | null = null;
-  while (reader.next()) {
-    const timeMs = txnTimeOf(reader.bytes, reader.start);
-    if (timeMs <= untilMs) last = { zxid: reader.zxid, timeMs };
-  }
-  return last;
 }
