@@ -1,0 +1,155 @@
+/**
+ * Finds advice that names a command, a flag or a part of the manual that does not exist. It reads the strings
+ * of the sources, the alerts and other files that we ship, and the code in the docs.
+ */
+import type { CommandUnknownOpts } from "@commander-js/extra-typings";
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { loadCommands } from "../../cli/command_table.ts";
+import { buildProgram } from "../../cli/lib/kit/program.ts";
+import { extractText, parsePage, selectBlocks } from "../../cli/setup/guide/markdown.ts";
+import { readManual } from "../../cli/setup/guide/read_pages.ts";
+import { commandTable } from "../../cli/shell/command_table.ts";
+import { findCommand } from "../../cli/shell/find_command.ts";
+import { findFlag, listFlagNames } from "../../cli/shell/parse_call.ts";
+import type { ShellCommand } from "../../cli/shell/shell_command.ts";
+import { root } from "../../packaging/repository.ts";
+
+const { groups, hidden } = await loadCommands();
+const program = buildProgram(groups, hidden);
+const pages = new Map(Object.entries(readManual().pages));
+
+/** `zoon` as a program: not as a part of a name, the value of a flag, or a noun with an article. */
+const zoon = /(?<![\w./@:-]|\s--?[a-z]+ |\b(?:the|this|that|another) )zoon/;
+/** Its words, up to the end of the line, clause or quotation, or to the next command of a shell. */
+const call = new RegExp(
+  `${zoon.source}${/((?: (?!zoon )(?:[^\s"'`|;(),]*[^\s"'`|;(),.:]|'[^'\n]*'))+)/.source}`,
+  "g",
+);
+/** Words that follow `zoon` in texts that are no calls. */
+const prose = new Set(["failed", "instead", "offers", "or", "subtree"]);
+/** A flag without its command: "add --force" in a message, or at the start of code in the manual. */
+const loneFlag =
+  /(?<=\b(?:add|and|by|give|needs|or|pass|set|use|with|without) |`)--[a-z][a-z\d-]*[a-z\d]\b(?!-)/gi;
+/** Flags of other programs that the manual names without their command. */
+const foreignFlags = ["--trust"];
+
+function listFlags({ options }: CommandUnknownOpts): (string | undefined)[] {
+  return ["-h", "--help", ...options.flatMap(({ short, long }) => [short, long])];
+}
+
+const listAllFlags = (
+  command: CommandUnknownOpts,
+): (string | undefined)[] => [...listFlags(command), ...command.commands.flatMap(listAllFlags)];
+const allFlags = new Set([...listAllFlags(program), ...commandTable.flatMap(listFlagNames), ...foreignFlags]);
+
+/** @returns What is wrong with the words after `zoon`; undefined if nothing is. */
+function checkCall(words: readonly string[]): string | undefined {
+  if (words[0] === "help") return checkHelp(words.slice(1));
+  let command = program;
+  let shellCommand: ShellCommand | null = null;
+  for (const [at, word] of words.entries()) {
+    if (word === "--" || word === "&&" || prose.has(word)) break;
+    const flag = /^--?[a-z][\w-]*/i.exec(word)?.[0];
+    if (flag !== undefined) {
+      // Short flags may be joined, or followed by their value.
+      const isKnown = [flag, flag.slice(0, 2)].some((name) =>
+        listFlags(command).includes(name) || (shellCommand !== null && findFlag(shellCommand, name) !== null)
+      );
+      if (!isKnown) return `no flag ${flag}`;
+      continue;
+    }
+    const child = command.commands.find((each) => each.name() === word);
+    if (["shell", "at"].includes(command.name())) shellCommand ??= findCommand(commandTable, word);
+    if (child !== undefined) command = child;
+    else if (shellCommand === null && (at === 0 || words[at - 1] === command.name())) {
+      const needsCommand = command.name() === "shell" ||
+        (command.commands.length > 0 && command.registeredArguments.length === 0);
+      // Any other word is a placeholder, which may stand for any command.
+      if (needsCommand) return /^[a-z][a-zA-Z-]*$/.test(word) ? `no command ${word}` : undefined;
+    }
+  }
+  return undefined;
+}
+
+/** @param words Those after `zoon help`. */
+function checkHelp(words: readonly string[]): string | undefined {
+  if (words[0] !== "guide" && !pages.has(words[0])) return checkCall(words);
+  const [name, ...terms] = words[0] === "guide" ? words.slice(1) : words;
+  if (name === undefined || !/^[a-z]/.test(name)) return undefined;
+  if (!pages.has(name)) return `no page ${name}`;
+  const isFound = terms.length === 0 || selectBlocks(parsePage(pages.get(name)!), terms).length > 0;
+  return isFound ? undefined : `no part of the page has ${terms.join(" ")}`;
+}
+
+function hasHeading(page: string, title: string): boolean {
+  return parsePage(pages.get(page) ?? "").some((block) =>
+    /^h\d$/.test(block.type) && extractText(block) === title
+  );
+}
+
+/** @param isForUsers False for the other docs, which also name the flags of tests and benchmarks. */
+function findWrongAdvice(text: string, isForUsers = true): string[] {
+  const calls = [...text.matchAll(call)].flatMap(([whole, rest]) => {
+    const problem = checkCall(rest.trim().split(" "));
+    return problem === undefined ? [] : `${whole}: ${problem}`;
+  });
+  const flags = (text.match(loneFlag) ?? []).filter((flag) => isForUsers && !allFlags.has(flag)).map((flag) =>
+    `no flag ${flag}`
+  );
+  const headings = [...text.matchAll(/"([^"\n]+)" in `?zoon help guide ([a-z-]+)/g)]
+    .filter(([, title, page]) => !hasHeading(page, title)).map(([whole]) => `${whole}: no such heading`);
+  return [...calls, ...flags, ...headings];
+}
+
+/** @returns The text of a file, with each piece of advice on one line. Sources lose their comments. */
+function readAdvice(file: string): string {
+  const text = readFileSync(join(root, file), "utf8");
+  if (file.endsWith(".md")) {
+    return text.replace(
+      /^ *```[^]*?^ *```$|`[^`]+`/gm,
+      (code) => code.replace(code.includes("```") ? /\s*\\\n\s*/g : /\s*\n\s*/g, " "),
+    );
+  }
+  if (!/\.tsx?$/.test(file)) return text.replaceAll('\\"', '"');
+  if (!/zoon[ }]|getProgramName| --[a-z]/.test(text)) return "";
+  return new Bun.Transpiler({ loader: file.endsWith("x") ? "tsx" : "ts" })
+    .transformSync(text.replaceAll(' with { type: "macro" }', ""))
+    .replace(/["'`] \+ ["'`]/g, "")
+    .replace(/\$\{(?:zoon|getProgramName\(\))\}/g, "zoon")
+    .replace(/\$\{[^{}]*\}/g, "<value>")
+    .replaceAll("\\n", "\n").replace(/\\(["`])/g, "$1");
+}
+
+test("advice names only commands, flags and parts of the manual that exist", () => {
+  const patterns = [
+    "{src,cli,local_ensemble}/**/*.{ts,tsx,sh}",
+    "packaging/{monitoring,systemd,container,kubernetes,kubernetes-tls}/*",
+    "docs/**/*.md",
+    "README.md",
+  ];
+  const files = patterns.flatMap((pattern) => [...new Bun.Glob(pattern).scanSync(root)]);
+  expect(files).toContain(join("packaging", "monitoring", "alerts.yml"));
+  const wrong = files.flatMap((file) =>
+    findWrongAdvice(readAdvice(file), !/^docs.(?!guide)/.test(file)).map((each) => `${file}: ${each}`)
+  );
+  expect(wrong).toEqual([]);
+});
+
+test.each([
+  ["see zoon guide damage", "no command guide"],
+  ["Run `zoon backup fix DIR`", "no command fix"],
+  ["zoon shell remove /a", "no command remove"],
+  ["zoon diff A B --all-fields", "no flag --all-fields"],
+  ["zoon backup save DIR --move-old", "no flag --move-old"],
+  ["zoon shell -s HOST get /a -X", "no flag -X"],
+  ["zoon ensemble -- zoon bench --speed 1", "no flag --speed"],
+  ["To go on, add --anyway", "no flag --anyway"],
+  ["zoon help repairs", "no command repairs"],
+  ["zoon help guide repairs", "no page repairs"],
+  ["zoon help guide damage no-such-anchor", "no part of the page has no-such-anchor"],
+  ['see "A mismatch" in zoon help guide damage', "no such heading"],
+])("finds what is wrong in: %s", (text, problem) => {
+  expect(findWrongAdvice(text)).toEqual([expect.stringContaining(problem)]);
+});
