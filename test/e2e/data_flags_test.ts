@@ -73,6 +73,12 @@ describe("restore", () => {
       '…{"action":"delete","path":"/c/d","plan":"…',
     ],
     [`${restore} --path /p $BOB --dry-run --show-data`, 0, "…-new | +old…"],
+    [
+      `for n in "" /m /z /b; do zoon shell create /o$$$n; done > out; zoon backup save $DATA b > out; ` +
+      "zoon restore b --path /o$$ --to /copy --dry-run",
+      0,
+      "…/copy/b | to create  /copy/z | to create  /copy/m | …",
+    ],
     [`${restore} --path /a --plan 0123456789ab`, 1, "…0123456789ab…"],
   ]);
 });
@@ -96,7 +102,7 @@ describe("backup", () => {
     [
       "mkdir d; cp -r $DATA/version-2 d; cp $KEPT/log.1 d/version-2; zoon backup repair --json d",
       0,
-      '{"directory":…"damages":["…',
+      'zoon: warning: …differs from the digest… | {"directory":…"damages":["…',
     ],
   ]);
 });

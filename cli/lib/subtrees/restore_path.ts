@@ -22,6 +22,8 @@ export interface RestoredPath {
   readonly path: string;
   /** The path to restore to; undefined to use the original path. */
   readonly to: string | undefined;
+  /** The order of siblings. It shows in the output and in the plan's id, so each command keeps its own. */
+  readonly isNewestFirst?: boolean;
 }
 
 /** The flags that `zoon restore` and `zoon undelete` share. */
@@ -41,13 +43,14 @@ export interface PlanFlags {
 export async function restorePath(
   client: ZooKeeper,
   tree: DataTree,
-  { servers, path, to }: RestoredPath,
+  { servers, path, to, isNewestFirst }: RestoredPath,
   rules: Pick<RestoreOptions, "existing" | "deleteOthers">,
   flags: PlanFlags,
 ): Promise<void> {
   const parents = to === undefined ? await findMissingParents(client, path) : [];
   const first = parents[0] ?? to ?? path;
-  const znodes = withParents(tree, client.chroot, parents, path, (to ?? path).slice(first.length));
+  const subtree = listZnodes(tree, withChroot(client.chroot, path), isNewestFirst);
+  const znodes = withParents(tree, client.chroot, parents, subtree, (to ?? path).slice(first.length));
   const { dryRun = false, json } = flags;
   const output = new LineOutput();
   if (dryRun) writeErr(`${describeDryRun(servers, client.chroot)}\n`);
@@ -147,14 +150,14 @@ function* withParents(
   tree: DataTree,
   chroot: string,
   parents: readonly string[],
-  path: string,
+  subtree: Iterable<ZnodeContent>,
   place: string,
 ): Generator<ZnodeContent> {
   for (const parent of parents) {
     const ref = tree.store.findPath(withChroot(chroot, parent));
     yield readZnodeContent(tree, ref, parent.slice(parents[0].length))!;
   }
-  for (const znode of listZnodes(tree, withChroot(chroot, path))) {
+  for (const znode of subtree) {
     yield { ...znode, relativePath: place + znode.relativePath };
   }
 }
