@@ -31,11 +31,12 @@ function expectNoMovedFiles({ dataDir }: Member): void {
 }
 
 /** The commands that read files must accept the data, and find `path` in it. */
-async function expectReadable(dataDir: string, path: string): Promise<void> {
+async function expectReadable(dataDir: string, path: string, mayUpgrade = true): Promise<void> {
+  const { out } = await runZoon(["upgrade-check", "--json", dataDir]);
+  expect(JSON.parse(out), out).toMatchObject({ mayUpgrade, data: expect.stringContaining("znodes loaded") });
   const backup = makeTempPath();
   for (
     const words of [
-      ["upgrade-check", dataDir],
       ["at", "now", "get", path, "--data-dir", dataDir],
       ["backup", "save", dataDir, backup],
       ["backup", "status", backup],
@@ -69,7 +70,7 @@ zoonTest(
 
       const { out } = await runZoon(["diff", first.address, apache.address]);
       expect(out).toStartWith("deleted  /oldest");
-      await expectReadable(second.dataDir, "/oldest");
+      await expectReadable(second.dataDir, "/oldest", false);
 
       // The followers' logs now have the leader's digests.
       await Promise.all(servers.running.map((member) => member.kill()));
