@@ -151,12 +151,12 @@ export const storage: readonly Mutation[] = [
   },
   ...listMutations("src/storage/snapshots/purge.ts", "test/unit/storage/wrong_clocks_test.ts", {
     "a purge takes the times of txns to rise": [
-      "else if (timeMs <= nowMs + clockSkewMsMax) return false;",
+      "if (timeMs > sinceMs && timeMs <= nowMs + clockSkewMsMax) return false;",
       "",
     ],
     "one txn of an early clock ends all purges": [
-      "else if (timeMs <= nowMs + clockSkewMsMax) return",
-      "else return",
+      " && timeMs <= nowMs + clockSkewMsMax",
+      "",
     ],
   }),
   ...listMutations("src/base/disk.ts", "test/unit/storage/damaged_inode_test.ts", {

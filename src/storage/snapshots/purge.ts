@@ -66,7 +66,8 @@ function* findUnneededFiles(
 
 /**
  * Reads the txns from the oldest on, up to the first one that is newer than `sinceMs`. All later txns count
- * as new too, whatever their times say: a leader's clock may have been late.
+ * as new too, whatever their times say: a leader's clock may have been late. For that reason a txn does not
+ * count as old either if one before it has a later time.
  *
  * @param enough The search ends at an old txn in a log that begins at this zxid or later.
  * @returns The zxid in the name of the log with the last old txn; -1 if there is none.
@@ -78,10 +79,14 @@ function* findLastOldLog(
   isWanted: () => boolean,
 ): ReadWork<Zxid> {
   let found = -1;
+  let foundMs = -Infinity;
   for (const log of logs) {
     const onTxn = (_zxid: Zxid, timeMs: number) => {
-      if (timeMs <= sinceMs) found = log.zxid;
-      else if (timeMs <= nowMs + clockSkewMsMax) return false;
+      if (timeMs > sinceMs && timeMs <= nowMs + clockSkewMsMax) return false;
+      if (timeMs <= sinceMs && timeMs >= foundMs) {
+        found = log.zxid;
+        foundMs = timeMs;
+      }
       return found < enough && isWanted();
     };
     if (!isWanted() || !(yield* readTxnTimes(log.path, onTxn))) break;

@@ -59,6 +59,7 @@ describe("a purge that keeps seven days", () => {
     ["a clock that is still late", [[20], [15], [10], [0.1], ...lastLogs], 2],
     ["a clock that was late", [[20], [15], [10], [0.1], ...lastLogs, [0]], 2],
     ["a late clock after a log that began long ago", [[60], [55], [50], [40, 0.1, 30], ...lastLogs], 2],
+    ["a late clock after ten quiet days", [[20], [15], [12], [10], ...lastLogs, [0]], 3],
     ["a late clock from the second log on", [[0.1], ...lastLogs], 0],
     ["a clock that was late long ago", [[20], [49], [48], [10], [6], [5], [4], [3]], 3],
     ["a clock that was years early long ago", [[20], [-999], [-999], [10], [6], [5], [4], [3]], 3],
