@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect } from "bun:test";
 import { slowTest } from "../../test/kit/quick_run.ts";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
@@ -69,12 +69,12 @@ slowTest("the linter finds comment lines wider than 110 columns, except table ro
   expect(found.filter((place) => place.startsWith("io:"))).toEqual(["io:1", "io:2", "io:3", "io:5"]);
 });
 
-test("the linter finds Bun.file() in the product", async () => {
+slowTest("the linter finds Bun.file() in the product", async () => {
   const found = await findings("no-bun-file", ["Bun.stdin.bytes();", 'Bun.file("a").text();']);
   expect(found.filter((place) => place.startsWith("io:"))).toEqual(["io:2"]);
 });
 
-test("the linter finds expect().rejects and .resolves", async () => {
+slowTest("the linter finds expect().rejects and .resolves", async () => {
   const lines = ["expect(a).rejects.toThrow();", "expect(a).resolves.toBe(1);", "expect(a.rejects).toBe(1);"];
   expect((await findings("no-rejects", lines)).filter((place) => place.startsWith("io:")))
     .toEqual(["io:1", "io:2"]);

@@ -5,10 +5,8 @@ import { isQuickRun } from "../kit/quick_run.ts";
 
 /** The quick run plays these. They are short, and each is about another part of the server. */
 const quick = [
-  "zookeeper-2845",
   "zookeeper-4643",
   "acks-before-a-cut",
-  "fuzzy-snapshot",
   "joiners-may-have-committed",
   "observer-helps",
   "stalled-disk",

@@ -14,7 +14,7 @@ import { slowTest } from "../kit/quick_run.ts";
 const short = { chaosMs: 2000, clients: 2, thinkMs: 60 };
 
 describe("a run", () => {
-  test("ends the same however often it is repeated, and otherwise with another seed", () => {
+  slowTest("ends the same however often it is repeated, and otherwise with another seed", () => {
     const [one, again, other] = [7, 7, 8].map((seed) => simulate(seed, { changes: short }));
     expect([one.violation, other.violation]).toEqual([null, null]);
     expect(again.fingerprint).toBe(one.fingerprint);

@@ -4,6 +4,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { openServiceManager } from "../../../src/io/process/service_manager.ts";
 import { startProcess } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
+import { pickCases } from "../../kit/quick_run.ts";
 
 /** Python's standard library has the datagram sockets that Bun lacks; it plays systemd's part. */
 const receiver = `
@@ -17,7 +18,7 @@ print(repr(s.recv(4096)), flush=True)
 
 const hasPython = process.platform === "linux" && Bun.which("python3") !== null;
 
-test.skipIf(!hasPython).each(["path", "abstract"])(
+test.skipIf(!hasPython).each(pickCases(["path", "abstract"]))(
   "a service manager at a socket by %s is told",
   async (kind) => {
     const directory = makeTempDir();

@@ -5,6 +5,7 @@ import { expectFailure } from "../../kit/failure.ts";
 import { runProcess, runProcessSync, startProcess } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
+import { pickCases } from "../../kit/quick_run.ts";
 
 const kit = resolve(import.meta.dir, "../../kit");
 const bun = (program: string) => [process.execPath, "-e", program];
@@ -30,7 +31,7 @@ test("a wait ends at its deadline, also if the condition hangs", async () => {
   await expectFailure(until("nothing", () => new Promise(() => {}), 1), "Waited 1 ms for nothing");
 });
 
-test.each(["test", "test --isolate", "test --parallel=2", "run"])(
+test.each(pickCases(["test", "test --isolate", "test --parallel=2", "run"]))(
   "bun %s leaves nothing behind",
   async (mode) => {
     const directory = makeTempDir();
@@ -55,11 +56,11 @@ test.each(["test", "test --isolate", "test --parallel=2", "run"])(
   },
 );
 
-test.skipIf(process.platform === "win32").each([
+test.skipIf(process.platform === "win32").each(pickCases([
   ["--bail", "throw new Error()"],
   ["--bail --parallel=2", "throw new Error()"],
   ["--isolate", 'process.kill(process.pid, "SIGKILL")'],
-])("bun test %s leaves nothing behind after %s", async (flags, end) => {
+]))("bun test %s leaves nothing behind after %s", async (flags, end) => {
   const file = join(makeTempDir(), "a_test.ts");
   const importFromKit = (name: string) => `require(${JSON.stringify(join(kit, name))})`;
   writeFileSync(

@@ -6,6 +6,7 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { describeZnodes } from "../../kit/pipeline.ts";
 import { createBody, multiBody, pathAndVersion, PipelineBench, setDataBody } from "./pipeline_bench.ts";
+import { pickCases } from "../../kit/quick_run.ts";
 
 type Write = [code: number, body: (body: JuteWriter) => void];
 
@@ -36,7 +37,7 @@ const many = Array.from(
 );
 
 /** A number stands for applying that many of the pending txns. */
-test.each<[string, (Write | number)[]]>([
+test.each(pickCases<[string, (Write | number)[]]>([
   ["many znodes, some with long paths", [...many.map((path) => create(path)), 700, ...many.map(remove)]],
   ["a znode that changes again before it is applied", [
     set("/a"),
@@ -61,7 +62,7 @@ test.each<[string, (Write | number)[]]>([
   ["a failed multi that removed a subtree", [failingMulti(removeAll("/a")), set("/a/b")]],
   ["an ephemeral that changes before its session ends", [set("/e/e"), close, remove("/e")]],
   ["a znode that is created again", [set("/a/b"), remove("/a/b"), create("/a/b"), create("/a/b/c")]],
-])("gives the same results and the same tree as txns that are applied at once: %s", (_, steps) => {
+]))("gives the same results and the same tree as txns that are applied at once: %s", (_, steps) => {
   const [atOnce, later] = [makeBench(), makeBench()];
   const errors: number[][] = [[], []];
   for (const step of steps) {

@@ -115,7 +115,7 @@ describe("in a full tree", () => {
     expect(bench.tree.digestMismatches).toBe(0);
   });
 
-  test("a pending removeRecursive or end of a session makes room", () => {
+  slowTest("a pending removeRecursive or end of a session makes room", () => {
     const bench = fullBench();
     bench.prepare(OpCode.removeRecursive, pathAndVersion("/full", 1000));
     expect(bench.prepare(OpCode.create, sized("/large", 900_000, ephemeral))).toBe(ok);
@@ -155,7 +155,7 @@ describe("in a full tree", () => {
     expect([bench.run(code, body).error, bench.run(code, body, other).error]).toEqual([systemError, ok]);
   });
 
-  test("a session can take and release a lock for ever, but cannot add much", () => {
+  slowTest("a session can take and release a lock for ever, but cannot add much", () => {
     const bench = fullBench();
     for (let round = 0; round < 1000; round++) {
       expect(bench.run(OpCode.create, sized("/lock", 100, ephemeral), other).error).toBe(ok);
@@ -165,7 +165,7 @@ describe("in a full tree", () => {
     expect(bench.run(OpCode.setACL, setAclBody("/full", aclOf(1000)), other).error).toBe(systemError);
   });
 
-  test("a leak that opens new sessions ends within the reserve, also under the next leader", () => {
+  slowTest("a leak that opens new sessions ends within the reserve, also under the next leader", () => {
     const bench = fullBench();
     untilRefused((index) =>
       bench.prepare(OpCode.create, sized(`/${index}`, 1000, ephemeral), { sessionId: BigInt(index + 1000) })
@@ -176,7 +176,7 @@ describe("in a full tree", () => {
     expect(next.prepare(OpCode.create, sized("/more", 1000, ephemeral))).toBe(systemError);
   });
 
-  test("a new leader with a far lower limit still has a reserve", () => {
+  slowTest("a new leader with a far lower limit still has a reserve", () => {
     const before = new PipelineBench();
     for (const path of ["/a", "/b", "/c", "/d"]) before.run(OpCode.create, sized(path, 900_000));
     const bench = new PipelineBench({ treeBytesMax }, before.tree);

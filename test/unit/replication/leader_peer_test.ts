@@ -745,7 +745,7 @@ describe("a learner that breaks the protocol", () => {
     }
   });
 
-  test("after it is up to date is disconnected, too", async () => {
+  slowTest("after it is up to date is disconnected, too", async () => {
     for (
       const packet of [
         // Of an epoch to come, of a txn to come, of one that never was.
@@ -831,7 +831,7 @@ describe("a request of a learner", () => {
     expect(learner.received()).toEqual(["PROPOSAL 10.2", "SYNC 0.0", "COMMIT 10.2"]);
   });
 
-  test("may be as large as jute.maxbuffer allows, and snapshots carry such znodes, too", async () => {
+  slowTest("may be as large as jute.maxbuffer allows, and snapshots carry such znodes, too", async () => {
     const group = new PeerGroup(["jute.maxbuffer=4000000"]);
     const leader = group.server(1);
     await leader.lead();

@@ -14,7 +14,7 @@ import { Chance } from "../../kit/chance.ts";
 import { BenchClient, HubBench } from "../../kit/hub_bench.ts";
 import { PeerGroup } from "../../kit/peer_group.ts";
 import { describeZnodes } from "../../kit/pipeline.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases, pickCases } from "../../kit/quick_run.ts";
 import { bodies, requestFrame } from "../../wire/frames.ts";
 import { RandomRequests, type Request } from "./random_requests.ts";
 
@@ -121,7 +121,7 @@ async function compareSession(chance: Chance, slow: Server, fast: Server, where:
   }
 }
 
-test.each([["a standalone server", 30], ["a follower", 10]] as const)(
+test.each(pickCases([["a standalone server", 30], ["a follower", 10]] as const))(
   "requests get the same replies and leave the same tree, pipelined or one at a time, at %s",
   async (kind, seeds) => {
     for (let seed = 1; seed <= countCases(seeds); seed++) {

@@ -19,6 +19,7 @@ import {
 import { dirs, namesIn, writeSnapshotNow } from "../../kit/log_files.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree, utf8 } from "../../kit/txns.ts";
+import { pickCases } from "../../kit/quick_run.ts";
 
 const pathOf = (name: string) => `${dirs.snapshots}/${name}`;
 const zxidsUpTo = (last: number) => Array.from({ length: last }, (_, at) => makeZxid(1, at + 1));
@@ -82,7 +83,7 @@ function copyLeader(disk: MemoryDisk, txns: number, replaces: boolean): void {
   finish(disk, (done) => database.replaceWithLeaderTree({ data: undefined, replaces }, done));
 }
 
-test.each(
+test.each(pickCases(
   [
     ["EBADMSG", "snapshot.100000005"],
     ["EUCLEAN", "snapshot.100000005"],
@@ -91,7 +92,7 @@ test.each(
     ["EBADMSG", "currentEpoch"],
     ["EUCLEAN", "acceptedEpoch"],
   ] as const,
-)("%s in %s costs no txn at a start, in a repair, or in a look back", (code, name) => {
+))("%s in %s costs no txn at a start, in a repair, or in a look back", (code, name) => {
   const disk = makeDisk().damageInode(code, name);
   const { data, damages } = salvageDataFiles(disk, dirs, makeTree(), 1 << 20);
   expect([data.zxid, damages]).toEqual([last, []]);

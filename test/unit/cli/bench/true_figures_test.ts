@@ -157,7 +157,7 @@ slowTest("requests that wait behind a slow write at the end of a round are still
   expectRate(300);
 });
 
-test.each<[string, number]>([
+test.each(pickCases<[string, number]>([
   ["--mix set --duration 1s", 10 / 0.3],
   ["--mix set --duration 1s --in-flight 4 --workers 3", 40 / 0.3],
   ["--mix set --ops 45", 10 / 0.3],
@@ -166,7 +166,7 @@ test.each<[string, number]>([
   ["--mix lock --duration 2s", 1 / 0.302],
   [`--mix set --duration 1s -s ${serverA},${serverB}`, 5 / 0.3 + 5 / 0.01],
   [`--mix set --duration 1s -s ${serverA},${serverB} --workers 2`, 5 / 0.3 + 5 / 0.01],
-])("a short closed loop whose replies come in bursts has its rate: %s", async (flags, rate) => {
+]))("a short closed loop whose replies come in bursts has its rate: %s", async (flags, rate) => {
   const servers = [300, 10].map((writeMs) => ({ serviceMs: 0, readMs: 1, writeMs }));
   const { report: { results: [{ all }] } } = await runVirtually(
     `--keys 10 --connections 10 ${flags}`,

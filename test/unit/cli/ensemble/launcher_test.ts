@@ -270,7 +270,7 @@ describe("commands", () => {
   });
 });
 
-test("a node that was killed from outside is down, with the name of the signal", async () => {
+slowTest("a node that was killed from outside is down, with the name of the signal", async () => {
   ensemble.launcher.start();
   await ensemble.untilReady();
   process.kill(readPid(nodePaths(directory, 1).pidFile)!, "SIGKILL");

@@ -291,7 +291,7 @@ describe("deleteall", () => {
     return tree;
   }
 
-  test("deletes a subtree in transactions of the batch's size and leaves the rest", async () => {
+  slowTest("deletes a subtree in transactions of the batch's size and leaves the rest", async () => {
     const tree = bigTree();
     const { run } = shellOn(tree);
     expect(await run("deleteall /big -b 100")).toBe(0);
@@ -306,7 +306,7 @@ describe("deleteall", () => {
     ]);
   });
 
-  test("deletes one by one when the batch is 0, without waiting for each", async () => {
+  slowTest("deletes one by one when the batch is 0, without waiting for each", async () => {
     const tree = bigTree();
     const { run } = shellOn(tree);
     expect(await run("deleteall /big -b 0")).toBe(0);

@@ -12,6 +12,7 @@ import { makeTempDir } from "../../../kit/temporary.ts";
 import { MemoryServer } from "../memory_server.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
+import { pickCases } from "../../../kit/quick_run.ts";
 
 const directory = makeTempDir();
 writeFileSync(join(directory, "text"), "no JSON");
@@ -199,7 +200,7 @@ test.each([
   expect(/write -v .*/.exec(finding)?.[0]).toBe(advice);
 });
 
-test.each([
+test.each(pickCases([
   ["deleteall --if-exists /a/* /x", true],
   ["deleteall --if-exists --dry-run /a/*", true],
   ["delete --if-exists /a/b*", true],
@@ -207,7 +208,7 @@ test.each([
   ["wait --children 0 /a/*", true],
   ["deleteall --if-exists /star* /x", false],
   ["delete --if-exists /star*", false],
-])("the single command %s warns of its *: %p", async (line, warns) => {
+]))("the single command %s warns of its *: %p", async (line, warns) => {
   const client = await new MemoryServer().connect();
   await client.create("/star*");
   const { interpreter, seen } = shellOn(client, { source: "words" });

@@ -175,23 +175,26 @@ slowTest(
   },
 );
 
-test("named data is refused only for servers that are not its own, or if its ensemble does not run", async () => {
-  const counts = await tryAll(async (choose) => {
-    const world = makeFacts(choose);
-    const { facts, owns } = world;
-    const path = choose("--data-dir", "named", "data");
-    const [data, server] = [facts.readData(path), facts.variables.server];
-    const servers = server ?? (data.ensemble ? serversByEnsemble[path] : data.listed);
-    // The usual servers depend on the local ensembles.
-    if (servers === undefined) return "no names";
-    const decision = await decideTargetData({ dataDir: path }, facts);
-    if (!("refusal" in decision)) return decision.servers === servers ? "taken" : "broken: other servers";
-    if (server !== undefined && !data.ensemble && !data.listed && !data.isInUse) return "broken: a copy";
-    const isOwnedTwice = Object.keys(serversByEnsemble).some((it) => it !== path && owns(it, servers));
-    return isOwnedTwice || await judge(world, path, servers) === "not theirs" ? "refused" : "broken";
-  });
-  expect(Object.keys(counts).sort()).toEqual(["no names", "refused", "taken"]);
-});
+slowTest(
+  "named data is refused only for servers that are not its own, or if its ensemble does not run",
+  async () => {
+    const counts = await tryAll(async (choose) => {
+      const world = makeFacts(choose);
+      const { facts, owns } = world;
+      const path = choose("--data-dir", "named", "data");
+      const [data, server] = [facts.readData(path), facts.variables.server];
+      const servers = server ?? (data.ensemble ? serversByEnsemble[path] : data.listed);
+      // The usual servers depend on the local ensembles.
+      if (servers === undefined) return "no names";
+      const decision = await decideTargetData({ dataDir: path }, facts);
+      if (!("refusal" in decision)) return decision.servers === servers ? "taken" : "broken: other servers";
+      if (server !== undefined && !data.ensemble && !data.listed && !data.isInUse) return "broken: a copy";
+      const isOwnedTwice = Object.keys(serversByEnsemble).some((it) => it !== path && owns(it, servers));
+      return isOwnedTwice || await judge(world, path, servers) === "not theirs" ? "refused" : "broken";
+    });
+    expect(Object.keys(counts).sort()).toEqual(["no names", "refused", "taken"]);
+  },
+);
 
 test("a fault reaches only an ensemble that is named, or that owns the command's servers", async () => {
   const counts = await tryAll(async (choose) => {

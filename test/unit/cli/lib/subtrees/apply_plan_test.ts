@@ -2,7 +2,7 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { parseAcl } from "../../../../../cli/lib/kit/text/acl_text.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
-import { isQuickRun, pickCases } from "../../../../kit/quick_run.ts";
+import { isQuickRun, pickCases, slowTest } from "../../../../kit/quick_run.ts";
 import { makeTempPath } from "../../../../kit/temporary.ts";
 import type { Fate } from "../../memory_server.ts";
 import { entryFor, ImportServer, inflateWrites, open, saveJson, type Znodes } from "./imports.ts";
@@ -79,14 +79,12 @@ const allFaults = Object.keys(faults) as Fault[];
 const [byAdmin, bySelf, byNobody] = Object.keys(rotations) as (keyof typeof rotations)[];
 
 /** A lost request or reply does not depend on who imports. */
-const cases = isQuickRun
-  ? [[byAdmin, "one signal", 2]] as const
-  : [byAdmin, bySelf, byNobody].flatMap((name) =>
-    allFaults.filter((fault) => name === byAdmin || !fault.startsWith("a lost"))
-      .flatMap((fault) => [[name, fault, 1], [name, fault, 2]] as const)
-  );
+const cases = [byAdmin, bySelf, byNobody].flatMap((name) =>
+  allFaults.filter((fault) => name === byAdmin || !fault.startsWith("a lost"))
+    .flatMap((fault) => [[name, fault, 1], [name, fault, 2]] as const)
+);
 
-test.each([...cases])(
+slowTest.each(cases)(
   "if %s, %s leaves old or new ACLs or names the others (%d transactions)",
   async (name, fault, transactions) => {
     const { logins, acls } = rotations[name];

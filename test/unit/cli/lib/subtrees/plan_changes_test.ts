@@ -6,6 +6,7 @@ import { planChanges } from "../../../../../cli/lib/subtrees/plan_changes.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 import { entryFor, ImportServer, open, saveJson, type Znodes } from "./imports.ts";
+import { pickCases } from "../../../../kit/quick_run.ts";
 
 const ci = entryFor("ci:x");
 const asCi = { logins: ["ci:x"] };
@@ -121,7 +122,7 @@ describe("data that everybody will be able to read", () => {
   const before: Znodes = { "/open": ["old"], "/closed": ["old", ci] };
   const pw = "hunter2";
 
-  test.each<[string, string, Znodes, string]>([
+  test.each(pickCases<[string, string, Znodes, string]>([
     ["keeps its open ACL", "-f /open", { "/a": [pw, ci] }, "/open"],
     ["keeps its open ACL with --no-acls", "-f --no-acls /open", { "/a": [pw, ci] }, "/open"],
     ["is new below a protected znode", "/closed/new", { "/a": [pw] }, "/closed/new"],
@@ -134,7 +135,7 @@ describe("data that everybody will be able to read", () => {
       "/open/b",
     ],
     ["loses its ACL", "-f --acls /closed", { "/a": [pw] }, "/closed"],
-  ])("is named, and not printed, if it %s", async (_, words, source, path) => {
+  ]))("is named, and not printed, if it %s", async (_, words, source, path) => {
     const server = await new ImportServer().plant(before);
     const line = `import ${words} ${saveJson(source)}`;
     const [text, json, applied] = [
