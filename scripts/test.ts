@@ -42,7 +42,7 @@ const quickConformance = ["acl", "multi", "quota", "session", "set_watches", "wa
   `test/conformance/${name}_test.ts`
 );
 /** The simulator's tests in a quick run. They run with the unit tests, and so share their JIT's work. */
-const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts", "recipes/parents_test.ts"]
+const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts"]
   .map((name) => `test/simulation/${name}`);
 
 const { values, positionals } = readArguments();

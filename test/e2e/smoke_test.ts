@@ -17,6 +17,7 @@ import type { RunningProcess } from "../kit/process.ts";
 import { makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { patientFlags, runZoon, startZoon } from "../kit/zoon.ts";
+import { pickCases } from "../kit/quick_run.ts";
 
 const bun = process.execPath;
 const files = makeTempPath();
@@ -122,12 +123,8 @@ test("the processes of a command end when zoon lock is killed", async () => {
 });
 
 test("the ensemble serves through each fault", async () => {
-  for (
-    const [fault, undo] of [["kill", "start"], ["stop", "start"], ["pause", "resume"], ["cut", "heal"], [
-      "slow",
-      "fast",
-    ]]
-  ) {
+  const faults = { kill: "start", stop: "start", pause: "resume", cut: "heal", slow: "fast" };
+  for (const [fault, undo] of pickCases(Object.entries(faults))) {
     const nodes = await listServingNodes();
     const { id } = nodes.find(({ state }) => state === (fault === "kill" ? "leader" : "follower"))!;
     await succeed("ensemble", fault, String(id));

@@ -7,11 +7,8 @@ import { isQuickRun } from "../kit/quick_run.ts";
 const quick = [
   "zookeeper-4643",
   "acks-before-a-cut",
-  "joiners-may-have-committed",
-  "observer-helps",
   "stalled-disk",
   "stopping-leader",
-  "upgraded-then-read-only",
   "workers-keep-the-port",
 ];
 

@@ -1,7 +1,7 @@
 /** The excuse for a client that cannot reach its server must not hide a server that fails to close. */
-import { expect, spyOn, test } from "bun:test";
+import { expect, spyOn } from "bun:test";
 import { Connection } from "../../../src/serving/connection.ts";
-import { isQuickRun } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 import type { SimHost } from "../../kit/sim_network.ts";
 import { Stage } from "../scenarios/stage.ts";
 
@@ -36,7 +36,7 @@ function playPlantedBug(cut: { readonly ms: number; readonly beforeMs: number } 
   return ensemble.violations.map(({ message }) => message);
 }
 
-test.skipIf(isQuickRun).each([
+slowTest.each([
   ["was never cut", null],
   ["was cut for 20 ms, long before", { ms: 20, beforeMs: 5000 }],
   ["was cut for most of the timeout, before", { ms: 3000, beforeMs: 3500 }],
@@ -46,6 +46,9 @@ test.skipIf(isQuickRun).each([
   expect(playPlantedBug(cut)).toEqual([expect.stringContaining("has not closed its connection")]);
 });
 
-test("a connection that is left open is excused if its link is cut for over half of the timeout meanwhile", () => {
-  expect(playPlantedBug({ ms: 2100, beforeMs: 1 })).toEqual([]);
-});
+slowTest(
+  "a connection that is left open is excused if its link is cut for over half of the timeout meanwhile",
+  () => {
+    expect(playPlantedBug({ ms: 2100, beforeMs: 1 })).toEqual([]);
+  },
+);

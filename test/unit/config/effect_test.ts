@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type KnownKey, knownKeys } from "../../../src/config/keys.ts";
 import { load } from "../../kit/load_config.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { pickCases, slowTest } from "../../kit/quick_run.ts";
 
 const root = join(import.meta.dir, "../../../");
 
@@ -59,7 +59,7 @@ function outcome(cfg: string): unknown {
 }
 
 describe("a key that works", () => {
-  for (const [key, row] of Object.entries(knownKeys)) {
+  for (const [key, row] of pickCases(Object.entries(knownKeys))) {
     if ("isMissed" in row) continue;
     test(`has an effect: ${key}`, () => {
       const lines = key === "dynamicConfigFile" ? base : base + members;

@@ -65,7 +65,7 @@ const ways = {
 } satisfies Record<string, (lines: readonly string[], opened: Opened) => Promise<number>>;
 
 function testRows(names: readonly (keyof typeof ways)[], rows: readonly Row[]): void {
-  for (const way of names) {
+  for (const way of pickCases(names)) {
     for (const [script, exitCode, printed] of pickCases(rows)) {
       test(`${way}: ${script}`, async () => {
         const directory = script.includes("DIR") ? makeTempDir() : "";
