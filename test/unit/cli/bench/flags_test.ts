@@ -276,7 +276,7 @@ describe("zoon bench", () => {
     "refuses TLS with %s, and says how to measure it",
     async (words) => {
       using _tls = spyOn(tls, "getClientTls").mockReturnValue({});
-      const { err, exitCode } = await bench(...words.split(" "));
+      const { err, exitCode } = await bench(...words.split(" "), "--tls");
       expect([exitCode, err]).toEqual([2, expect.stringContaining("zoon ensemble 1 --tls")]);
     },
   );
