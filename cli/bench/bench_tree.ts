@@ -7,10 +7,11 @@ import { seededRandom } from "../../src/base/random.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { failure } from "../lib/kit/errors.ts";
-import { connectTimeoutMs, openSession } from "../lib/kit/connect/session.ts";
+import { beginSession, connectTimeoutMs, openSession } from "../lib/kit/connect/session.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
+import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { keyPath, listDirectories, needsKeys } from "./load/layout.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
@@ -23,6 +24,8 @@ const removalsMax = 5;
 const removalMaxMs = 120_000;
 /** Deletion is abandoned if no server has granted a session for this long. */
 const absenceMaxMs = 5_000;
+/** How long a run waits for each server to say whether it has the parent, in ms. A member may be down. */
+const locateMaxMs = 1_000;
 
 /** The subtree that holds the znodes of one run on one ensemble. */
 export class BenchTree {
@@ -70,15 +73,13 @@ export class BenchTree {
     return names.filter((_, at) => answers[at] === false);
   }
 
-  /** @returns Undefined if the server does not answer. */
+  /** @returns Undefined if the server does not answer soon. */
   async #isOn(server: string): Promise<boolean | undefined> {
-    try {
-      await using client = await this.#open(server);
-      await client.sync(this.path);
-      return await client.exists(this.path) !== null;
-    } catch {
-      return undefined;
-    }
+    const client = beginSession(server, { sessionTimeoutMs: this.#load.sessionTimeoutMs });
+    const asked = client.sync(this.path).then(async () => await client.exists(this.path) !== null);
+    const answer = await awaitWithTimeout(asked.catch(() => undefined), locateMaxMs);
+    await awaitWithTimeout(client.close(), locateMaxMs);
+    return answer;
   }
 
   /** @returns The parent znodes of all bench runs on this ensemble; empty if `/` cannot be listed. */
@@ -161,8 +162,8 @@ export class BenchTree {
     }
   }
 
-  #open(hosts = this.hosts) {
-    return openSession(hosts, { sessionTimeoutMs: this.#load.sessionTimeoutMs }, {
+  #open() {
+    return openSession(this.hosts, { sessionTimeoutMs: this.#load.sessionTimeoutMs }, {
       timeoutMs: connectTimeoutMs + findDiskWaitMs(this.#load),
     });
   }

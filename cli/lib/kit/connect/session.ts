@@ -89,6 +89,25 @@ async function isConnected(client: ZooKeeper, timeoutMs: number): Promise<boolea
 }
 
 /**
+ * Opens a client with the logins and TLS settings of the environment. Does not wait for its session.
+ *
+ * @throws {CliError} If the connection string is not valid.
+ */
+export function beginSession(servers: string, options: ClientOptions): ZooKeeper {
+  try {
+    return openClient(servers, {
+      ...anyRequestSize,
+      ...readEnvironmentCredentials(),
+      tls: getClientTls(),
+      ...options,
+    });
+  } catch (error) {
+    if (error instanceof BadArgumentsError) throw wrongUsage(error.reason);
+    throw error;
+  }
+}
+
+/**
  * Opens a session.
  *
  * @throws {CliError} If the connection string is not valid, or there was no session in time: says why, by
@@ -99,19 +118,10 @@ export async function openSession(
   options: ClientOptions = {},
   wait: SessionWait = {},
 ): Promise<ZooKeeper> {
-  let client: ZooKeeper;
-  try {
-    client = openClient(servers, {
-      ...anyRequestSize,
-      ...readEnvironmentCredentials(),
-      tls: getClientTls(),
-      connectTimeoutMs: wait.forEver ? undefined : wait.timeoutMs ?? connectTimeoutMs,
-      ...options,
-    });
-  } catch (error) {
-    if (error instanceof BadArgumentsError) throw wrongUsage(error.reason);
-    throw error;
-  }
+  const client = beginSession(servers, {
+    connectTimeoutMs: wait.forEver ? undefined : wait.timeoutMs ?? connectTimeoutMs,
+    ...options,
+  });
   try {
     const problem = wait.forEver === true
       ? await keepWaitingForSession(client, servers, Infinity)

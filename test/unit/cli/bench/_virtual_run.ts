@@ -32,12 +32,11 @@ export async function runVirtually(words: string, servers: readonly VirtualServe
   const znodes = new Map<string, number>();
   const client = {
     create: (path: string, data?: Uint8Array) => Promise.resolve(znodes.set(path, data?.length ?? 0)),
-    sync: () => Promise.resolve(),
-    exists: () => Promise.resolve({}),
     getChildren: () => Promise.resolve({ children: [] }),
     async [Symbol.asyncDispose]() {},
   };
   using _session = spyOn(session, "openSession").mockResolvedValue(client as never);
+  using _locate = spyOn(BenchTree.prototype, "locate").mockResolvedValue([]);
   using _remove = spyOn(BenchTree.prototype, "remove").mockResolvedValue();
   using _facts = spyOn(target, "fetchServerFacts").mockResolvedValue({ server: "virtual" });
   using _processes = spyOn(machine, "findLocalProcesses").mockResolvedValue(null);
