@@ -53,6 +53,7 @@ test.skipIf(process.platform === "win32" || Bun.which("pwsh") === null).each(["S
       ["zoon shell get /q/a,^", []],
       ["zoon shell get /none^", []],
       ["zoon shell get ^ last", paths.map((path) => [path, "last"])],
+      ["zoon shell get /q/a*^xyz", get("/q/a*b")],
       ["zoon server --json --log-level=d^", get("--log-level=debug")],
     ];
     const { out, err } = await runProcess(

@@ -72,6 +72,10 @@ Register-ArgumentCompleter -Native -CommandName zoon, zoon.exe -ScriptBlock {
     if ($elements[-1].Extent.EndOffset -lt $cursor) { $words += '' }
     # PowerShell would replace only what follows the comma.
     elseif ($elements[-1].Value -isnot [string] -and $words[-1].Contains(',')) { return '' }
+    # Of a word without quotes, only the part before the cursor counts.
+    elseif ($elements[-1].Extent.Text -ceq $words[-1]) {
+        $words[-1] = $words[-1].Substring(0, $cursor - $elements[-1].Extent.StartOffset)
+    }
     $flag = [regex]::Match($words[-1], '^--[^=]+=').Value
     # Before version 7.3, an empty argument gets lost.
     if ($words[-1] -eq '' -and $PSNativeCommandArgumentPassing -in $null, 'Legacy') { $words[-1] = '""' }
