@@ -14,7 +14,7 @@ export function buildStorage(input: ConfigInput) {
         makeWarning(
           "This path is relative. If that is intended, write ./ before it",
           { path: directory },
-          "write the absolute path of the directory that the server has used so far",
+          "if it is not intended, write the absolute path of the directory that the server has used so far",
         ),
       );
     }

@@ -222,7 +222,11 @@ test.each<[string, string[], string]>([
   ["A key is set twice", ["snapCount=10", "snapCount=20"], "keep only the line with the value that you want"],
   ["Ignoring an invalid value", ["skipACL=true"], "remove the line, which changes nothing. Only skipACL=yes"],
   ["A value is too small", ["snapCount=1"], "set snapCount to 2 or more"],
-  ["This path is relative", ["dataLogDir=log"], "write the absolute path of the directory"],
+  [
+    "This path is relative",
+    ["dataLogDir=log"],
+    "if it is not intended, write the absolute path of the directory",
+  ],
   ["no effect in Zoon", ["oraclePath=/oracle"], "no action is needed. Keep them if"],
   ["not keys of zoo.cfg", ["tickTme=1"], "correct their spelling"],
   ["Security may differ", ["ssl.future=1"], "if the key is misspelt"],
