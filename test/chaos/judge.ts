@@ -69,8 +69,9 @@ export class Judge {
     const report = (property: string, message: string) => this.#violations.push({ property, message });
     const reference = this.#reference;
     const clients = {
-      // An Apache leader also expires a session whose closeSession it has proposed but not yet applied.
-      mayEndTwice: options.staleMs !== null,
+      // An Apache leader also expires a session whose closeSession it has proposed but not yet applied. After
+      // a pause, it can expire a session before it has proposed its createSession, and then drop that.
+      mayEndUnopened: options.staleMs !== null,
       isSyncExcused: (sync: Operation, missed: Operation) => this.#isExcused(sync, missed),
       trees: () => this.#evidence.trees,
     };

@@ -2,6 +2,7 @@
  * Ensembles of real servers for tests and benchmarks. Each member is Zoon's or Apache's, and may continue as
  * the other.
  */
+import { globSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import {
   LocalEnsemble,
@@ -155,9 +156,17 @@ export class Member extends LocalServer {
     this.#options.onDeath?.(`server ${this.id} ${how}`);
   }
 
+  /** If Apache 3.10 is killed before it renames a leader's snapshot, it loads that file and does not start. */
+  #removeUnfinishedSnapshots(): void {
+    for (const path of globSync("version-2/snapshot.*.tmp", { cwd: this.dataDir })) {
+      rmSync(join(this.dataDir, path));
+    }
+  }
+
   #command(): string[] {
     const { flags = [], heapMb } = this.#options;
     if (this.flavor === "zoon") return [this.binary, "server", this.zooCfg, ...flags];
+    this.#removeUnfinishedSnapshots();
     const quickJvm = heapMb === undefined;
     const properties = {
       ...Object.fromEntries(Object.entries(this.cfg).filter(([key]) => systemProperty.test(key))),

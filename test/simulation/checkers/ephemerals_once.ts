@@ -8,8 +8,8 @@ import { type Checker, type Fail, zxidText } from "./checker.ts";
 export interface SessionExceptions {
   /** A session may write before it begins for all; but it has no ephemerals until then. */
   readonly localSessions?: boolean;
-  /** A session that has ended may end again. That txn must delete nothing. */
-  readonly mayEndTwice?: boolean;
+  /** A session may end that has ended before, or has never begun. That txn must delete nothing. */
+  readonly mayEndUnopened?: boolean;
 }
 
 /**
@@ -46,7 +46,7 @@ export class EphemeralsOnce implements Checker {
         this.#open.set(session, body.timeoutMs);
         return;
       case OpCode.closeSession: {
-        const mayEnd = this.#open.has(session) || (this.#exceptions.mayEndTwice && this.#ended.has(session));
+        const mayEnd = this.#open.has(session) || this.#exceptions.mayEndUnopened;
         if (!mayEnd) this.#fail(`${name}, which is not open, ends in ${zxidText(zxid)}`);
         this.#open.delete(session);
         this.#ended.add(session);
