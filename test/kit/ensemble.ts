@@ -156,7 +156,7 @@ export class Member extends LocalServer {
     this.#options.onDeath?.(`server ${this.id} ${how}`);
   }
 
-  /** If Apache 3.10 is killed before it renames a leader's snapshot, it loads that file and does not start. */
+  /** Apache 3.10 does not start if it was killed before it had renamed the snapshot of its leader. */
   #removeUnfinishedSnapshots(): void {
     for (const path of globSync("version-2/snapshot.*.tmp", { cwd: this.dataDir })) {
       rmSync(join(this.dataDir, path));
