@@ -309,7 +309,7 @@ test("A sync that misses a write is excused only for Apache, and only a short ti
   expect(judgeAfter(2800, 5000)).toEqual({ stale: 1, excused: 0 });
 });
 
-test("A second end of a session is excused only for Apache, and only if it deletes nothing", () => {
+test("The end of a session that is not open is excused only for Apache, and only if it deletes nothing", () => {
   const judgeEnd = (staleMs: number | null, session: bigint, end = ends) => {
     const round = new Round();
     round.txn(ends, bob);
@@ -320,7 +320,8 @@ test("A second end of a session is excused only for Apache, and only if it delet
   expect(judgeEnd(null, bob)).toEqual([
     "EphemeralsOnce: session 0x200, which is not open, ends in 0x100000005",
   ]);
-  expect(judgeEnd(2800, 0x300n)).toEqual([
+  expect(judgeEnd(2800, 0x300n)).toEqual([]);
+  expect(judgeEnd(null, 0x300n)).toEqual([
     "EphemeralsOnce: session 0x300, which is not open, ends in 0x100000005",
   ]);
   expect(judgeEnd(2800, bob, { type: OpCode.closeSession, paths: ["/a"] })).toEqual([
