@@ -9,7 +9,7 @@ import { getClientTls, toBunTlsOptions } from "../../lib/kit/connect/client_tls.
 import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
 import { readCredentials } from "../../lib/kit/connect/credentials.ts";
 import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { seeMismatchSteps, warnOfMismatch } from "../../lib/kit/files/digest_mismatch.ts";
+import { deleteNothingAdvice, warnOfMismatch } from "../../lib/kit/files/digest_mismatch.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import { progressLine } from "../../lib/kit/text/reading_progress.ts";
 import type { NewFile } from "./new_file.ts";
@@ -62,8 +62,8 @@ async function receive(
     // A snapshot without a digest is exact if its first and its last zxid are the same.
     if (summary.isExact ?? response.headers.get("last_zxid") === `0x${zxidToHex(summary.zxid)}`) {
       if (response.headers.has("digest_differs")) {
-        const advice = `the digest may be what is wrong, so delete nothing: ${seeMismatchSteps}`;
-        warnOfMismatch({ seen: `the data of ${server} differs from the digest in a txn`, advice });
+        const seen = `the data of ${server} differs from the digest in a txn`;
+        warnOfMismatch({ seen, advice: deleteNothingAdvice });
       }
       return summary;
     }

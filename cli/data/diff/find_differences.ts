@@ -2,6 +2,7 @@
 import type { Acl } from "../../../src/protocol/acl.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { isDigested } from "../../../src/tree/digest.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { CliError, wrongUsage } from "../../lib/kit/errors.ts";
 import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
@@ -71,7 +72,8 @@ export async function findDifferences(
 
 /** Each server writes the znodes below /zookeeper by itself, so the digest leaves them out. */
 function isInDigest(path: string): boolean {
-  return !path.startsWith("/zookeeper/");
+  const bytes = Buffer.from(path);
+  return isDigested(bytes, 0, bytes.length);
 }
 
 function listOtherFields({ path, before, after }: Difference, hidesKinds: boolean): StatField[] {

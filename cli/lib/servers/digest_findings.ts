@@ -13,7 +13,7 @@ export function findDigestMismatches(servers: readonly ServerEvidence[]): Findin
     ({ figures }) => figures?.get("server_state") === "standalone" ? "standalone" : "members",
   );
   const findings = [
-    ...standalone.filter(hasMismatch).map(describeStandaloneMismatch),
+    ...standalone.filter(reportsLastingMismatch).map(describeStandaloneMismatch),
     ...servers.flatMap(findWorkerMismatches),
   ];
   const sides = compareDigests(servers) ?? compareCounts(members);
@@ -71,7 +71,7 @@ function compareDigests(servers: readonly ServerEvidence[]): Sides | undefined {
 
 /** Servers that count mismatches need not agree with each other, and may have had another leader. */
 function compareCounts(servers: readonly ServerEvidence[]): Sides | undefined {
-  const differing = servers.filter(hasMismatch);
+  const differing = servers.filter(reportsLastingMismatch);
   if (differing.length === 0) return undefined;
   const others = servers.filter(({ figures }) =>
     (figures?.get("digest_differs") ?? figures?.get("digest_mismatches_count")) === "0"
@@ -96,7 +96,7 @@ function findPastMismatches(servers: readonly ServerEvidence[]): Finding[] {
 }
 
 /** True if the server's main process has had a mismatch that is not known to have ended. */
-function hasMismatch({ figures }: ServerEvidence): boolean {
+function reportsLastingMismatch({ figures }: ServerEvidence): boolean {
   const { digestDiffers, differingWorkers } = parseDigestState(figures);
   if (digestDiffers !== undefined) return digestDiffers && differingWorkers === undefined;
   // Apache and earlier releases have only the count, which includes data that the server has replaced.

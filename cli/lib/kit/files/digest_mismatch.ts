@@ -8,6 +8,7 @@ import type { DataTree } from "../../../../src/tree/data_tree.ts";
 import { writeErr } from "../output.ts";
 
 export const seeMismatchSteps = 'see "A digest mismatch" in zoon help guide damage';
+export const deleteNothingAdvice = `the digest may be what is wrong, so delete nothing: ${seeMismatchSteps}`;
 
 export interface Mismatch {
   readonly seen: string;
@@ -35,7 +36,6 @@ export function reportMismatch(
   if (contradiction === null) return;
   onMismatch({
     seen: `the data can be loaded, but differs from the digest of txn 0x${zxidToHex(contradiction.zxid)}`,
-    advice:
-      `the digest may be what is wrong, so delete nothing: ${seeMismatchSteps}. The files are in ${dirs.snapshots}`,
+    advice: `${deleteNothingAdvice}. The files are in ${dirs.snapshots}`,
   }, tree);
 }
