@@ -2,7 +2,8 @@
  * Cleans up after a run that cannot do that itself, because it is killed or ends by `bun test --bail`.
  *
  * The watchdog is a second process (watchdog_main.ts). The kit reports each process and directory on the
- * watchdog's stdin. When that pipe closes, the run has ended, and the watchdog removes what is left.
+ * watchdog's stdin. When that pipe closes, the run has ended, and the watchdog kills those processes
+ * and removes those directories.
  *
  * Bun's `--no-orphans` would not do: the executable inherits that setting, so no test could find an orphan
  * of Zoon.

@@ -1,4 +1,4 @@
-/** What is kept and found by time, if a leader's clock was wrong for a while. */
+/** The purge and the search by time, after a leader's clock was wrong for a while. */
 import { describe, expect, test } from "bun:test";
 import { readChanges } from "../../../cli/lib/server_files/look_back/history.ts";
 import { findZxidAtTime } from "../../../cli/lib/server_files/look_back/past.ts";
