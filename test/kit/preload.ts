@@ -3,7 +3,7 @@
  *
  * Without `--isolate` this file runs only once, so a plugin does what must happen for each file.
  */
-import { afterAll, setDefaultTimeout } from "bun:test";
+import { afterAll, afterEach, beforeEach, setDefaultTimeout } from "bun:test";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { root } from "../../packaging/repository.ts";
@@ -46,6 +46,18 @@ Bun.plugin({
       return { contents: contents.replace('"bun:test"', () => JSON.stringify(testWithStderr)), loader: "ts" };
     });
   },
+});
+
+// Files may share a process, in an order that varies. A command's flag, such as `--tls`, sets a variable too.
+let environment: NodeJS.ProcessEnv = {};
+beforeEach(() => {
+  environment = { ...process.env };
+});
+afterEach(() => {
+  for (const name of Object.keys({ ...process.env, ...environment })) {
+    if (environment[name] === undefined) delete process.env[name];
+    else process.env[name] = environment[name];
+  }
 });
 
 afterAll(() => {

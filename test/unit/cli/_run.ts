@@ -1,4 +1,5 @@
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
+import { forgetClientTls } from "../../../cli/lib/kit/connect/client_tls.ts";
 import { buildProgram, runProgram } from "../../../cli/lib/kit/program.ts";
 
 /** What a run of the program printed, and its exit code. */
@@ -24,6 +25,9 @@ export async function run(
     for (const child of command.commands) capture(child);
   };
   capture(program);
+  // A process reads its TLS settings only once, but here it runs many commands.
+  forgetClientTls();
   result.exitCode = await runProgram(program, words, (message) => void (result.err += `${message}\n`));
+  forgetClientTls();
   return result;
 }

@@ -195,6 +195,19 @@ describe.skipIf(process.platform === "win32").each([[[]], [["--parallel=2", "--n
         .toMatchObject({ code: 1, err: expect.stringContaining(`${unmatched} matches no test file`) });
     });
 
+    test("gives each test the environment as it was before the last one", async () => {
+      const [file] = writeTests({
+        environment: `
+          const before = { ...process.env };
+          test.each([1, 2])("%d", () => {
+            expect({ ...process.env }).toEqual(before);
+            Object.assign(process.env, { ZOON_TLS: "true", NO_COLOR: "changed" });
+            delete process.env.PATH;
+          });`,
+      });
+      expect(await runBun(`./${file}`)).toMatchObject({ code: 0, err: expect.stringContaining("2 pass") });
+    });
+
     test("runs only unit tests if the command names none", async () => {
       const { err } = await runBun("--path-ignore-patterns", "{test/unit,examples}/**");
       expect(err).toMatch(/Ran 0 tests across \d{3} files/);

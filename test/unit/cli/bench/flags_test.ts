@@ -1,4 +1,4 @@
-import { describe, expect, spyOn, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { buildReadWriteMix, parseMix } from "../../../../cli/bench/load/operations.ts";
 import {
   createCountParser,
@@ -14,7 +14,6 @@ import { createWholeNumberParser, parseDurationFlag } from "../../../../cli/lib/
 import { type BenchFlags, defineFlags } from "../../../../cli/bench/options.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import { planRound, readQuestion } from "../../../../cli/bench/question.ts";
-import * as tls from "../../../../cli/lib/kit/connect/client_tls.ts";
 import { run } from "../_run.ts";
 
 const listRemarks = (words: string) =>
@@ -275,7 +274,6 @@ describe("zoon bench", () => {
   test.each(["--servers 1", "check --servers 1", "--servers 1 --vary client.portUnification=true,false"])(
     "refuses TLS with %s, and says how to measure it",
     async (words) => {
-      using _tls = spyOn(tls, "getClientTls").mockReturnValue({});
       const { err, exitCode } = await bench(...words.split(" "), "--tls");
       expect([exitCode, err]).toEqual([2, expect.stringContaining("zoon ensemble 1 --tls")]);
     },

@@ -39,7 +39,6 @@ test.each([
   process.env.ZOON_HELD_LOCKS = held.path;
   mocks.defer(() => {
     jest.useRealTimers();
-    delete process.env.ZOON_HELD_LOCKS;
     process.exitCode = 0;
   });
   const printed = mocks.use(collectPrinted());

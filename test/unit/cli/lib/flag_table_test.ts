@@ -12,12 +12,8 @@ import { collectPrinted } from "../../../kit/printed.ts";
 import { MemoryServer } from "../memory_server.ts";
 
 test.each(Object.entries(tlsVariables))("the flag %s reaches the client in %s", (flag, variable) => {
-  try {
-    setTlsVariables({ [flag]: flag === "tls" || "file" });
-    expect(process.env[variable]).toBe(flag === "tls" ? "true" : resolve("file"));
-  } finally {
-    delete process.env[variable];
-  }
+  setTlsVariables({ [flag]: flag === "tls" || "file" });
+  expect(process.env[variable]).toBe(flag === "tls" ? "true" : resolve("file"));
 });
 
 const flags = { workers: "2", logLevel: "debug", logFormat: "json" } as const;

@@ -1,5 +1,5 @@
 import "reflect-metadata/lite";
-import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { beforeEach, describe, expect, test } from "bun:test";
 import { slowTest } from "../../../../kit/quick_run.ts";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -19,9 +19,6 @@ let directory = "";
 
 beforeEach(() => {
   directory = makeTempDir();
-});
-afterEach(() => {
-  delete process.env[passwordVariable];
 });
 
 const certificateIn = (name: string) => new X509Certificate(readFileSync(join(directory, name)));
