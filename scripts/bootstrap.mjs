@@ -10,6 +10,8 @@ import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
+/** Read before the installation: an orphan gets another parent, which it cannot tell from its first. */
+const parent = process.ppid;
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const bun = join(root, "node_modules", "bun", "bin", "bun.exe"); // Named so on every system.
 const [file, ...args] = process.argv.slice(2);
@@ -43,7 +45,6 @@ for (const signal of ["SIGTERM", "SIGHUP", "SIGINT"]) {
   });
 }
 // npm's shell passes no signals on, so this program ends when npm does.
-const parent = process.ppid;
 setInterval(() => {
   try {
     // On Windows an orphan keeps the id of its parent.

@@ -1,10 +1,17 @@
 /** The first commands in a clone, under other settings and package managers. The clones are made up. */
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { expect, test } from "bun:test";
 import { root } from "../../packaging/repository.ts";
-import { runProcessSync } from "../kit/process.ts";
+import { runProcessSync, startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
+
+function makeClone(): string {
+  const clone = makeTempDir();
+  mkdirSync(join(clone, "scripts"));
+  cpSync(join(root, "scripts/bootstrap.mjs"), join(clone, "scripts/bootstrap.mjs"));
+  return clone;
+}
 
 test("the guide's npm pack builds the package also with ignore-scripts=true", () => {
   const clone = makeTempDir();
@@ -20,9 +27,7 @@ test("the guide's npm pack builds the package also with ignore-scripts=true", ()
 });
 
 test("under Yarn, npm installs the dependencies", () => {
-  const clone = makeTempDir();
-  mkdirSync(join(clone, "scripts"));
-  cpSync(join(root, "scripts/bootstrap.mjs"), join(clone, "scripts/bootstrap.mjs"));
+  const clone = makeClone();
   writeFileSync(join(clone, "yarn.js"), 'console.log("yarn was run"); process.exit(1);');
   writeFileSync(join(clone, "npm"), '#!/bin/sh\necho "npm got $1"; exit 1\n', { mode: 0o755 });
   const { err } = runProcessSync(["node", "scripts/bootstrap.mjs", "start.ts"], {
@@ -34,4 +39,24 @@ test("under Yarn, npm installs the dependencies", () => {
     },
   });
   expect(err).toContain("npm got ci");
+});
+
+test("npm start leaves nothing running if npm is killed while the dependencies are installed", async () => {
+  const clone = makeClone();
+  cpSync(join(root, "package.json"), join(clone, "package.json"));
+  symlinkSync(join(root, "node_modules"), join(clone, "node_modules"));
+  writeFileSync(join(clone, "npm"), '#!/bin/sh\nkill -9 "$STARTER"\n', { mode: 0o755 });
+  writeFileSync(join(clone, "start.ts"), 'await Bun.sleep(60_000); console.log("still running");');
+  const starter = startProcess(["sh", "-c", "STARTER=$$ node scripts/bootstrap.mjs start.ts; exit"], {
+    cwd: clone,
+    env: {
+      PATH: `${clone}${delimiter}${process.env.PATH}`,
+      npm_execpath: undefined,
+      npm_config_user_agent: undefined,
+    },
+    ownGroup: true,
+  });
+  // The output ends with the last process that can write to it.
+  expect(await starter.ended)
+    .toEqual({ code: 137, out: "", err: "Installing the dependencies of package-lock.json …\n" });
 });
