@@ -8,7 +8,7 @@
  *     revoked/       the revoked certificates
  */
 import "reflect-metadata/lite";
-import { createPrivateKey, X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import {
   chmodSync,
   closeSync,
@@ -24,6 +24,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { normalizeText } from "../../../src/base/text.ts";
+import { openPrivateKey } from "../../../src/io/tls/private_key.ts";
 import { describeTlsError, wrongKeyPassword } from "../../../src/tls/library_error.ts";
 import { tidyPem } from "../../../src/tls/pem.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
@@ -187,14 +188,12 @@ async function openAuthority(path: string, keyPath: string): Promise<Authority> 
   const passphrase = process.env[passwordVariable] ?? "";
   const { Authority } = await signing();
   try {
-    if (certificate.checkPrivateKey(createPrivateKey({ key: files.key, passphrase }))) {
+    if (certificate.checkPrivateKey(openPrivateKey(files.key, passphrase))) {
       return await Authority.open(files, passphrase);
     }
   } catch (error) {
-    const message = describeTlsError(error);
-    const reason = message === wrongKeyPassword
-      ? `its password is wrong or missing: give it in ${passwordVariable}`
-      : message;
+    const reason = describeTlsError(error)
+      .replace(wrongKeyPassword, `its password is wrong or missing: give it in ${passwordVariable}`);
     throw failure(`cannot use the key in ${keyPath}: ${reason}`);
   }
   throw failure(`${keyPath} is not the key of ${path}`);

@@ -1,6 +1,7 @@
 import type { KeyObject } from "node:crypto";
 import type { StoredKey } from "../../tls/store.ts";
 import { allowsKeyUsage, Usage } from "./certificate_names.ts";
+import { openPrivateKey } from "./private_key.ts";
 
 export interface ChosenKey {
   readonly stored: StoredKey;
@@ -26,12 +27,12 @@ export function chooseKey(
   usage: string = Usage.serverAuth,
 ): ChosenKey {
   // Load node:crypto on first use, since client commands rarely need it.
-  const { createPrivateKey, X509Certificate } = process.getBuiltinModule("node:crypto");
+  const { X509Certificate } = process.getBuiltinModule("node:crypto");
   const problems: Error[] = [];
   const candidates = keys.flatMap((stored) => {
     const { key, passphrase, chain } = stored;
     try {
-      const privateKey = createPrivateKey({ key, passphrase });
+      const privateKey = openPrivateKey(key, passphrase);
       // A key may have several certificates, because a renewal can keep the key.
       const certificates = chain.map((pem) => ({ own: pem, certificate: new X509Certificate(pem) }))
         .filter(({ certificate }) => certificate.checkPrivateKey(privateKey));
