@@ -104,7 +104,7 @@ test.if(hasOwnNetwork)("commands in another directory find the ensemble on the d
   const [home, other] = [makeDirectory(), makeDirectory()];
   const script = `ip link set lo up
     "$ZOON" ensemble --exit-with-parent > log &
-    until grep -q ^ready log; do kill -0 $!; sleep 0.1; done
+    until grep -qs ^ready log; do kill -0 $!; sleep 0.1; done
     cd "$OTHER"
     "$ZOON" status --json
     "$ZOON" shell create /a

@@ -34,7 +34,7 @@ const install = `wget -q -O - ${url}/install.sh | sh`;
 const use = `
   cd /root
   zoon server --client-port 0 > out 2> log &
-  until grep -q ready out; do sleep 0.1; done
+  until grep -qs ready out; do sleep 0.1; done
   address=$(grep -o '127.0.0.1:[0-9]*' out)
   zoon shell -s "$address" create /greeting hello
   zoon shell -s "$address" get /greeting`;
