@@ -20,7 +20,7 @@ import {
   X509CrlGenerator,
   X509CrlReason,
 } from "@peculiar/x509";
-import { createPrivateKey } from "node:crypto";
+import type { KeyObject } from "node:crypto";
 import { isIP } from "node:net";
 import { toPem } from "../../../src/tls/pem.ts";
 
@@ -73,12 +73,12 @@ export class Authority {
   /**
    * Opens an authority, made here or by another program.
    *
-   * @param passphrase Of the key, if it is encrypted.
-   * @throws {Error} If the files are damaged, the passphrase is wrong or the key's type is not supported.
+   * @param certificate As PEM.
+   * @throws {Error} If the certificate is damaged, or the key's type is not supported.
    */
-  static async open({ certificate, key }: Issued, passphrase: string): Promise<Authority> {
+  static async open(certificate: string, key: KeyObject): Promise<Authority> {
     const parsed = new X509Certificate(certificate);
-    const pkcs8 = createPrivateKey({ key, passphrase }).export({ type: "pkcs8", format: "der" });
+    const pkcs8 = key.export({ type: "pkcs8", format: "der" });
     const algorithm = { hash: "SHA-256", ...parsed.publicKey.algorithm };
     const privateKey = await crypto.subtle.importKey("pkcs8", new Uint8Array(pkcs8), algorithm, false, [
       "sign",

@@ -188,9 +188,8 @@ async function openAuthority(path: string, keyPath: string): Promise<Authority> 
   const passphrase = process.env[passwordVariable] ?? "";
   const { Authority } = await signing();
   try {
-    if (certificate.checkPrivateKey(openPrivateKey(files.key, passphrase))) {
-      return await Authority.open(files, passphrase);
-    }
+    const key = openPrivateKey(files.key, passphrase);
+    if (certificate.checkPrivateKey(key)) return await Authority.open(files.certificate, key);
   } catch (error) {
     const reason = describeTlsError(error)
       .replace(wrongKeyPassword, `its password is wrong or missing: give it in ${passwordVariable}`);
