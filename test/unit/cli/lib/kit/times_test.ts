@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { isTimeOrZxid, readTime, readZxid, showTime } from "../../../../../cli/lib/kit/text/times.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
 
@@ -45,12 +45,6 @@ test("a moment is a time, a zxid or now", async () => {
 
 test("zxids are hexadecimal with 0x, else decimal", () => {
   expect(["0x10", "16", "10a", "-1", "0x"].map(readZxid)).toEqual([16, 16, null, null, null]);
-});
-
-const ownZone = process.env.TZ;
-afterEach(() => {
-  process.env.TZ = ownZone ?? "";
-  if (ownZone === undefined) delete process.env.TZ;
 });
 
 test("times are shown with the local zone, in a form that is read again", async () => {
