@@ -15,10 +15,6 @@ export class VoterLinks {
   /** A leader that fell silent, until it is heard again. Connections to a frozen process stay up. */
   silent: ServerId | undefined;
 
-  isUp(server: ServerId): boolean {
-    return this.#links.get(server) === "up";
-  }
-
   onUp(server: ServerId): void {
     this.#links.set(server, "up");
   }

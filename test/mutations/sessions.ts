@@ -142,7 +142,7 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "the next leader does not learn of a session's longer timeout",
     file: "src/replication/leader/leader_role.ts",
-    from: "timeoutMs > session.recordedTimeoutMs && !this.#isEnding()",
+    from: "timeoutMs > session.recordedTimeoutMs && !this.#stepDownIfDue()",
     to: "false",
     noticedBy: ["test/unit/replication/leader_role_test.ts"],
   },

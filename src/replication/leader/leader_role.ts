@@ -67,7 +67,7 @@ type WriteState =
  * | rollingBack | `#onAllApplied`: all older txns are applied  | proposing              |
  * | proposing   | {@link onRefused} at a leader of an ensemble | steppingDown, for good |
  *
- * A leadership that ends for another reason, such as the end of its zxids (`#isEnding`), keeps its state.
+ * A leadership that ends for another reason, such as the end of its zxids, keeps its state.
  *
  * Bound: limits.proposalsOutstandingMax.
  */
@@ -168,7 +168,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
     const { preparation, host, metrics } = this.#options;
     // Leave the write pending: the next leader will handle it.
-    if (this.#isEnding()) return ErrorCode.ok;
+    if (this.#stepDownIfDue()) return ErrorCode.ok;
     if (this.#state === "rollingBack") return ErrorCode.systemError;
     if (this.#proposals.length >= limits.proposalsOutstandingMax) return ErrorCode.throttledOp;
     const session = connection.session!;
@@ -197,7 +197,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   submitForwarded(request: ForwardedRequest): void {
     const { preparation, host } = this.#options;
     const { sessionId, session, cxid, op, body, from } = request;
-    if (this.#isEnding()) return;
+    if (this.#stepDownIfDue()) return;
     if (this.#state === "rollingBack") {
       this.#refused.add(request);
       return;
@@ -227,7 +227,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** Proposes the session of a learner's client. */
   createForwardedSession(sessionId: SessionId, timeoutMs: number, from: Forwarder): void {
     const { host, preparation } = this.#options;
-    if (this.#isEnding()) return;
+    if (this.#stepDownIfDue()) return;
     if (this.#state === "rollingBack") {
       return host.workers?.onRefused(from, { sessionId, cxid: 0, error: ErrorCode.systemError });
     }
@@ -243,7 +243,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   createSession(session: Session, connection: Connection | null): boolean {
     // Leave the upgrade of the local session pending, along with the write that follows it.
-    if (this.#isEnding()) return true;
+    if (this.#stepDownIfDue()) return true;
     if (!this.#mayPropose()) return false;
     this.#proposeCreateSession(session, connection);
     return true;
@@ -307,12 +307,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   moveSession(session: Session, timeoutMs: number, owner: SessionOwner | LearnerId): Move | null {
     const { preparation, tree, learners, host: { clients, turn } } = this.#options;
     // A client's leases rely on its granted timeout, so the next leader must know if the timeout grew.
-    if (timeoutMs > session.recordedTimeoutMs && !this.#isEnding()) {
+    if (timeoutMs > session.recordedTimeoutMs && !this.#stepDownIfDue()) {
       session.recordedTimeoutMs = timeoutMs;
       preparation.prepareCreateSession(session.id, timeoutMs, turn.wallMs);
       this.#propose(new Proposal(preparation, turn.nowMs), session);
     }
-    if (this.#isEnding()) return null;
+    if (this.#stepDownIfDue()) return null;
     const hasTxnInFlight = session.lastZxid > tree.lastProcessedZxid;
     clients.move(session, timeoutMs, owner);
     turn.continue();
@@ -473,14 +473,14 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   #mayPropose(): boolean {
     return this.#state === "proposing" && this.#proposals.length < limits.proposalsOutstandingMax &&
-      !this.#isEnding();
+      !this.#stepDownIfDue();
   }
 
   /**
-   * True if this leader proposes nothing more. It steps down before the counter of its zxids would overflow
-   * (ZOOKEEPER-1277).
+   * Steps down before the counter of the zxids would overflow (ZOOKEEPER-1277).
+   * @returns True if this leader proposes nothing more, for this reason or another.
    */
-  #isEnding(): boolean {
+  #stepDownIfDue(): boolean {
     const { learners, commits, zxidCounterMax } = this.#options;
     if (this.#state === "steppingDown") return true;
     if (learners === null || counterOf(commits.lastProposed) < zxidCounterMax) return false;
