@@ -48,7 +48,7 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
         ? await saveTree(
           at === undefined
             ? await loadServer(words[0], flags.requireServing === true)
-            : { tree: await loadMoment(words[0], at), cursor: null },
+            : { tree: await loadMoment(words[0], at, "write"), cursor: null },
           file,
         )
         : await fetchSnapshot(server, flags, file);

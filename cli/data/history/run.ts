@@ -25,7 +25,7 @@ export interface HistoryFlags {
 /** @returns The exit code. @throws {CliError} If the path or time is wrong, or the logs cannot be read. */
 export async function runHistory(path: string, flags: HistoryFlags): Promise<ExitCode> {
   requireValidPath(path);
-  const sinceMs = flags.since === undefined ? undefined : await readTime(flags.since);
+  const sinceMs = flags.since === undefined ? undefined : await readTime(flags.since, "show");
   const storage = findStorage(await chooseData(flags.dataDir));
   const directory = storage.dirs.logs;
   if (!nodeDisk.exists(directory)) throw noDataError(directory, storage.config);

@@ -31,7 +31,7 @@ export async function runPurge(
   given: readonly string[],
   { keep, olderThan, dryRun }: PurgeFlags,
 ): Promise<ExitCode> {
-  const sinceMs = olderThan === undefined ? undefined : await readTime(olderThan);
+  const sinceMs = olderThan === undefined ? undefined : await readTime(olderThan, "delete");
   const directories = given.length > 0 ? given : readConfiguredDirectories();
   if (directories.length > 2) {
     throw wrongUsage("name the dataDir, or the dataLogDir and the dataDir");

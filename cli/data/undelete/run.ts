@@ -33,7 +33,7 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   // Load the tree before opening the session, which could otherwise expire during the load.
   const tree = flags.at === undefined
     ? loadDeleted(oldPath, flags)
-    : await loadMoment(flags.dataDir, flags.at);
+    : await loadMoment(flags.dataDir, flags.at, "write");
   const top = tree.store.findPath(oldPath);
   if (top === noZnode) throw failure(`${oldPath} did not exist at ${flags.at}`);
   if (readZnodeContent(tree, top, "") === null) throw ephemeralError(oldPath);

@@ -1,8 +1,8 @@
 /** Loads the tree of a server as it was at a time or zxid, from its snapshots and txn logs. */
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { DiskError } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
-import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
+import { counterOf, epochOf, type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
 import {
   BadSnapshotError,
   CorruptLogError,
@@ -10,6 +10,7 @@ import {
   RecoveryError,
 } from "../../../src/storage/errors.ts";
 import {
+  findNewestMoment,
   findRecoverableRange,
   findZxidAtTime,
   loadPast,
@@ -21,8 +22,11 @@ import { findStorage, noDataError } from "./server_storage.ts";
 import { reportMismatch } from "../kit/files/digest_mismatch.ts";
 import { newTree } from "../kit/new_tree.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
-import { readTime, readZxid, showTime } from "../kit/text/times.ts";
-import { failure } from "../kit/errors.ts";
+import { readTime, readZxid, showTime, type TimeUse } from "../kit/text/times.ts";
+import { listByZxid } from "../../../src/storage/file_names.ts";
+import { guessMeaning } from "./look_back/mistyped_zxid.ts";
+import { writeErr } from "../kit/output.ts";
+import { type CliError, failure } from "../kit/errors.ts";
 import { warnOfStoppedMember } from "./stale_data.ts";
 import { chooseData } from "./target_data.ts";
 
@@ -44,11 +48,49 @@ export function findPastFiles(path: string): PastFiles {
  * @throws {CliError} If it is none of these, or the files do not reach back to it. The message says how far
  *   they reach.
  */
-export async function loadMoment(dataDir: string | undefined, moment: string): Promise<DataTree> {
-  const zxid = moment === "now" ? Infinity : readZxid(moment);
-  const timeMs = zxid === null ? await readTime(moment) : 0;
+export async function loadMoment(
+  dataDir: string | undefined,
+  moment: string,
+  use: TimeUse = "show",
+): Promise<DataTree> {
+  const zxid = moment.trim().toLowerCase() === "now" ? Infinity : readZxid(moment);
+  const timeMs = zxid === null ? await readTime(moment, use) : 0;
   const files = findPastFiles(await chooseData(dataDir));
-  return loadZxid(files, zxid ?? explainStorageErrors(files, () => findZxidAtTime(files, timeMs)), moment);
+  const tree = loadZxid(
+    files,
+    zxid ?? explainStorageErrors(files, () => findZxidAtTime(files, timeMs)),
+    moment,
+  );
+  if (zxid !== null && zxid !== Infinity) {
+    explainStorageErrors(files, () => checkLoadedZxid(files, moment.trim(), zxid, tree));
+  }
+  return tree;
+}
+
+/**
+ * Warns if the tree may not be the one that the user meant by a zxid.
+ *
+ * @throws {CliError} If the files have no txn of that zxid's epoch.
+ */
+function checkLoadedZxid(files: PastFiles, typed: string, zxid: Zxid, tree: DataTree): void {
+  const loaded = tree.lastProcessedZxid;
+  if (loaded === zxid || counterOf(zxid) === 0) {
+    const { disk, dirs } = files;
+    const namesake = [...listByZxid(disk, dirs.snapshots, "snapshot"), ...listByZxid(disk, dirs.logs, "log")]
+      .find((file) => zxidToHex(file.zxid) === typed && file.zxid !== zxid);
+    if (namesake === undefined) return;
+    writeErr(
+      `zoon: warning: ${typed} is read as a decimal number, which is 0x${zxidToHex(zxid)}. ` +
+        `For the zxid in the name of ${basename(namesake.path)}, write 0x${typed}\n`,
+    );
+  } else if (loaded === 0 || epochOf(loaded) !== epochOf(zxid)) {
+    throw notContainedError(files, tree, typed, `, since they have no txn of its epoch ${epochOf(zxid)}`);
+  } else {
+    writeErr(
+      `zoon: warning: there is no txn ${typed}, so this is the state after 0x${zxidToHex(loaded)}, ` +
+        `the last txn of that epoch${guessMeaning(typed, loaded, findNewestMoment(files)?.zxid ?? loaded)}\n`,
+    );
+  }
 }
 
 /**
@@ -65,14 +107,20 @@ export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): D
       reportMismatch(tree, files.dirs);
       return tree;
     }
-    const reach = findRecoverableRange(files, tree);
-    throw failure(
-      reach === null
-        ? `There is no complete snapshot in ${files.dirs.snapshots}`
-        : `The snapshots and logs in ${formatDataDirs(files)} do not contain the state at ${moment}. ` +
-          `They cover ${formatMoment(reach.oldest)} to ${formatMoment(reach.newest)}`,
-    );
+    throw notContainedError(files, tree, moment);
   });
+}
+
+/** @param tree Is emptied, and used for the search. */
+function notContainedError(files: PastFiles, tree: DataTree, moment: string, reason = ""): CliError {
+  const reach = findRecoverableRange(files, tree);
+  if (reach === null) return failure(`There is no complete snapshot in ${files.dirs.snapshots}`);
+  const { oldest, newest } = reach;
+  return failure(
+    `The snapshots and logs in ${formatDataDirs(files)} do not contain the state at ${moment}${reason}. ` +
+      `They cover ${formatMoment(oldest)} to ${formatMoment(newest)}` +
+      guessMeaning(moment, oldest.zxid, newest.zxid),
+  );
 }
 
 /** Runs `work`, and converts storage errors into errors with a message for the user. */

@@ -1,21 +1,37 @@
-/** Parses times as people write them, and formats times so that they can be parsed again. */
+/** Reads times as people write them, and formats times so that they can be read again. */
+import { isatty } from "node:tty";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { wrongUsage } from "../errors.ts";
+import { writeErr } from "../output.ts";
+import { clockSkewMs, parseTime } from "./parse_time.ts";
 
-/** How far in the future a time may be, in ms, since the leader's clock may be ahead of the local clock. */
-const clockSkewMs = 60_000;
+/** What a command does with the data of a time. */
+export type TimeUse = "show" | "write" | "delete";
 
 /**
+ * Warns if the text has several meanings. Says how it understood a clock time, since the runtime's time zone
+ * can differ from the machine's: on a terminal, and always before a command writes or deletes.
+ *
  * @returns Milliseconds since 1970.
- * @throws {CliError} If the text is not a time, or the time is in the future.
+ * @throws {CliError} If the text is not a time, or the time is in the future. Also if it has several
+ *   meanings, and a person at a terminal would delete by it.
  */
-export async function readTime(text: string, nowMs: number = Date.now()): Promise<number> {
-  const timeMs = await parseTime(text.trim(), new Date(nowMs));
-  if (timeMs === null) {
-    throw wrongUsage(`"${text}" is not a time. Examples: "2h ago", "yesterday 14:00", 2026-12-21T08:00:00Z`);
-  }
-  if (timeMs > nowMs + clockSkewMs) {
-    throw wrongUsage(`"${text}" is in the future: ${showTime(timeMs)}`);
+export async function readTime(text: string, use: TimeUse, nowMs: number = Date.now()): Promise<number> {
+  const quoted = JSON.stringify(text);
+  const found = await parseTime(text, nowMs) ??
+    { problem: 'is not a time. Examples: "2h ago", "yesterday 14:00", 2026-12-21T08:00:00Z' };
+  if ("problem" in found) throw wrongUsage(`${quoted} ${found.problem}`);
+  const [timeMs] = found.timesMs;
+  const [time, ...others] = found.timesMs.map(showTime);
+  const doubt = others.length === 0
+    ? ""
+    : `. It can also mean ${others.join(" or ")}: write the time in that form`;
+  if (timeMs > nowMs + clockSkewMs) throw wrongUsage(`${quoted} is in the future: ${time}${doubt}`);
+  if (doubt !== "") {
+    if (use === "delete" && isatty(2)) throw wrongUsage(`${quoted} can mean ${time}${doubt}`);
+    writeErr(`zoon: warning: ${quoted} is read as ${time}${doubt}\n`);
+  } else if (found.isClockTime && (use !== "show" || isatty(2))) {
+    writeErr(`zoon: ${quoted} is read as ${time}\n`);
   }
   return timeMs;
 }
@@ -30,28 +46,14 @@ export function showTime(timeMs: number): string {
   return new Date(timeMs + minutes * 60_000).toISOString().replace("Z", zone);
 }
 
-/** @returns True if the text is a zxid, `now`, or a time in a format that {@link readTime} accepts. */
+/** @returns True if the text is a zxid, `now`, or looks like a time. */
 export async function isTimeOrZxid(text: string): Promise<boolean> {
-  return readZxid(text) !== null || await parseTime(text.trim(), new Date()) !== null;
+  return readZxid(text) !== null || await parseTime(text, Date.now()) !== null;
 }
 
-/** Reads `0x1a3` or a decimal number. @returns Null for other text. */
+/** Reads `0x1a3`, a decimal number, or `1000001a3` as in a file's name. @returns Null for other text. */
 export function readZxid(text: string): Zxid | null {
-  return /^(0x[0-9a-f]{1,13}|[0-9]{1,15})$/i.test(text) ? Number(text) : null;
-}
-
-async function parseTime(text: string, now: Date): Promise<number | null> {
-  if (/^\d{4}-\d\d-\d\d/.test(text)) {
-    // JavaScript reads a date alone as UTC, but a date with a time as local time.
-    const timeMs = Date.parse(text.length === 10 ? `${text}T00:00` : text);
-    return Number.isNaN(timeMs) ? null : timeMs;
-  }
-  const { casual } = await import("chrono-node/en");
-  const isSpan = /^\d+(\.\d+)? *(s|m|h|d|w)$/.test(text);
-  const [found] = casual.parse(isSpan ? `${text} ago` : text, now);
-  if (found === undefined || found.text.length < text.length) return null;
-  const date = found.date();
-  // "yesterday" means the start of that day, not the current time on that day.
-  if (!found.start.isCertain("hour") && !/ago$/.test(found.text) && text !== "now") date.setHours(0, 0, 0, 0);
-  return date.getTime();
+  const digits = text.trim();
+  if (/^(0x0*[0-9a-f]{1,13}|[0-9]{1,15})$/i.test(digits)) return Number(digits);
+  return /^[0-9a-f]{9,13}$/i.test(digits) ? parseInt(digits, 16) : null;
 }

@@ -135,7 +135,7 @@ function findTxnTimeMs({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
   return reader.next() ? txnTimeOf(reader.bytes, reader.start) : null;
 }
 
-function findNewestMoment({ disk, dirs }: PastFiles): Moment | null {
+export function findNewestMoment({ disk, dirs }: PastFiles): Moment | null {
   const logs = listByZxid(disk, dirs.logs, "log");
   using reader = new LogFileReader({ disk, logger: silentLogger });
   let newest: Moment | null = null;

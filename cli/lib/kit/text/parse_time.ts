@@ -1,0 +1,174 @@
+/**
+ * Finds the moments that a typed time can mean.
+ *
+ * Temporal reads ISO 8601, and chrono all other spellings. chrono guesses where a text is unclear, and is
+ * wrong around a change to summer time. So it supplies only the date and the time on the clock, and Temporal
+ * turns those into moments.
+ */
+import type { ParsedResult } from "chrono-node/en";
+import { correctedZones, listTimesInNamedZone } from "./zone_names.ts";
+
+/** How far in the future a time may be, in ms, since the leader's clock may be ahead of the local clock. */
+export const clockSkewMs = 60_000;
+
+export interface Meanings {
+  /** In ms since 1970. The first is the usual meaning. */
+  readonly timesMs: readonly number[];
+  /** False for a span such as `2h ago`, which no time zone affects. */
+  readonly isClockTime: boolean;
+}
+
+/** A text that looks like a time, but names no moment. `problem` follows that text in a message. */
+export interface NoMeaning {
+  readonly problem: string;
+}
+
+/** Spellings with a second meaning, and how to rewrite them to get it. */
+const otherSpellings: readonly (readonly [RegExp, string])[] = [
+  // The day first, and the year first.
+  [/(?<![\d/:.-])(\d\d?)([/-])(\d\d?)\b/, "$3$2$1"],
+  [/(?<![\d/:.-])(\d\d)[/-](\d\d?)[/-](\d\d?)\b/, "20$1-$2-$3"],
+  [/(?<!morning.*)\b(at|[a-z]+day) ([1-9]|1[01])( o'clock)?$/i, "$1 $2pm"],
+  [/midnight/i, "24:00"],
+  [/^this week$/i, "monday"],
+  [/^(\d+) ?M(?= [A-Za-z]+$)/, "$1 months"],
+];
+
+/** A numeric offset, with the zone's name that may follow it. `10:00-11:00` alone is a period. */
+const offsetPattern =
+  /(?:(?<=:\d\d(?:\.\d+)?(?: ?[AP]M| \d{4})?) |(?<=(?:^\d{4}-.*|:\d\d):\d\d(?:\.\d+)?)| ?(?:UTC|GMT))([+-])(0?\d|1[0-4])(?::?([0-5]\d))?(?![\d:])(?: \(.*\)$| [A-Z]{3,4}$)?/;
+const utcPattern = /(?<=\d) ?(?:Z|UTC?|GMT)$/;
+const endOfDayPattern = /(?<![\d:])24:00(?::00(?:\.0+)?)?(?![\d:.])/;
+
+/** @returns Null if the text is not a time. */
+export async function parseTime(typed: string, nowMs: number): Promise<Meanings | NoMeaning | null> {
+  const text = typed.trim().replace(/\s+/g, " ");
+  const [, count] = /^(\d+) ?M$/.exec(text) ?? [];
+  if (count !== undefined) return { problem: `can be minutes or months: write ${count}min or ${count}mo` };
+  const usual = await parseSpelling(text, nowMs);
+  if (usual === null || "problem" in usual) return usual;
+  const [usualMs, ...othersMs] = usual.timesMs;
+  for (const [pattern, replacement] of otherSpellings) {
+    const other = pattern.test(text) ? await parseSpelling(text.replace(pattern, replacement), nowMs) : null;
+    if (other !== null && "timesMs" in other) othersMs.push(...other.timesMs);
+  }
+  const pastMs = othersMs.filter((timeMs) => timeMs <= nowMs + clockSkewMs);
+  return { ...usual, timesMs: [...new Set([usualMs, ...pastMs])] };
+}
+
+async function parseSpelling(spelling: string, nowMs: number): Promise<Meanings | NoMeaning | null> {
+  const text = spelling.toUpperCase()
+    .replace(/(:\d\d:\d\d)[.,](\d+)/, (_, time, fraction) => `${time}.${fraction.padEnd(3, "0").slice(0, 3)}`)
+    // With dots, the day comes first.
+    .replace(/(?<![\d:.])(\d\d?)\. ?(\d\d?)\. ?(\d{4}|\d\d)\b(?!:)/, "$2/$1/$3");
+  if (text === "NOW") return { timesMs: [nowMs], isClockTime: false };
+  if (/FEW|SEVERAL/.test(text)) return null;
+  const spanMs = /^\d{4}-/.test(text) ? null : await parseSpan(text, nowMs);
+  return spanMs === null
+    ? await parseClockTime(text, nowMs)
+    : { timesMs: [nowMs - spanMs], isClockTime: false };
+}
+
+/** @returns The elapsed ms of `7 DAYS` or `2H AGO`; null for other text. */
+async function parseSpan(text: string, nowMs: number): Promise<number | null> {
+  // chrono counts back on the local clock. 400 years ago the calendar was the same, but had no summer time.
+  const start = new Date(nowMs);
+  start.setFullYear(start.getFullYear() - 400);
+  const found = await parseWhole(`${text} AGO`, start) ?? await parseWhole(text, start);
+  if (found === null || found.end) return null;
+  const isSpan = found.tags().has("result/relativeDateAndTime") ||
+    (found.tags().has("result/relativeDate") && !found.start.isCertain("hour") &&
+      /^-|(AGO|EARLIER|BEFORE)$/.test(found.text));
+  const end = new Date(toClock(found.start).toString());
+  // A year in the text, as in "2 hours before 1 Dec 2026", makes it a clock time.
+  if (!isSpan || !(end.getFullYear() < start.getFullYear() + 200)) return null;
+  // A month before 31 March is the end of February, and not 3 March.
+  if (!found.start.isCertain("day") && end.getDate() < start.getDate()) end.setDate(0);
+  return start.getTime() - end.getTime();
+}
+
+async function parseClockTime(text: string, nowMs: number): Promise<Meanings | NoMeaning | null> {
+  const [zone = "", sign = "+", hours = "", minutes = "00"] = offsetPattern.exec(text) ??
+    utcPattern.exec(text) ?? [];
+  const rest = text.replace(offsetPattern, "").replace(utcPattern, "").replace(endOfDayPattern, "00:00");
+  const found = await readClock(rest, nowMs);
+  if (found === null || "problem" in found) return found;
+  const listTimes = (clock: Temporal.PlainDateTime) => {
+    if (zone !== "") {
+      return [clock.toZonedDateTime(`${sign}${hours.padStart(2, "0")}:${minutes}`).epochMilliseconds];
+    }
+    return found.offset === undefined
+      ? listLocalTimes(clock)
+      : listTimesInNamedZone(text, clock, found.offset);
+  };
+  const clock = found.clock.add({ days: endOfDayPattern.test(text) ? 1 : 0 });
+  const isAhead = listTimes(clock)[0] > nowMs + clockSkewMs;
+  const timesMs = listTimes(isAhead && found.repeats ? clock.subtract(found.repeats) : clock);
+  return timesMs.length > 0 ? { timesMs, isClockTime: true } : {
+    problem: "does not exist in the local time zone, whose clocks skipped it: add an offset such as +01:00",
+  };
+}
+
+interface ClockReading {
+  readonly clock: Temporal.PlainDateTime;
+  /** Of a zone that the text names, in hours east of UTC. */
+  readonly offset?: number;
+  /** How often a weekday, or a date without a year, comes again. The text means the last one. */
+  readonly repeats?: Temporal.DurationLike;
+}
+
+async function readClock(text: string, nowMs: number): Promise<ClockReading | NoMeaning | null> {
+  // chrono would swap a month above 12 with the day, and accept an offset such as +01:75.
+  if (/^\d{4}-(1[3-9]|[2-9]\d)|[+-]\d\d:[6-9]/.test(text)) return null;
+  if (/^\d{4}-\d\d-\d\d([T ]\d\d:[\d:.]+)?$/.test(text)) {
+    try {
+      return { clock: Temporal.PlainDateTime.from(text) };
+    } catch {
+      return { problem: "is not a time: there is no such day or time of day" };
+    }
+  }
+  const found = await parseWhole(text, new Date(nowMs));
+  if (found === null) return null;
+  const { start, end } = found;
+  const hasHour = start.isCertain("hour");
+  // "yesterday" means the start of that day, not the current time on that day.
+  const clock = hasHour ? toClock(start) : toClock(start).withPlainTime();
+  // "last night at 11" does not mean 11:00, and "last night at 2" not yesterday.
+  const isVague = /\b(TO)?NIGHT/.test(text)
+    ? clock.hour < 13
+    : !hasHour && /MORNING|AFTERNOON|EVENING|WEEKEND|END OF/.test(text);
+  if (isVague || end) return { problem: 'is a period: name a day and an hour, such as "yesterday 18:00"' };
+  if (start.isCertain("weekday") && start.get("weekday") !== clock.dayOfWeek % 7) {
+    const weekday = clock.toLocaleString("en-US", { weekday: "long" });
+    return { problem: `has the wrong weekday: ${clock.toPlainDate()} is a ${weekday}` };
+  }
+  const offset = start.isCertain("timezoneOffset") ? start.get("timezoneOffset")! / 60 : undefined;
+  if (start.isCertain("year") || /NEXT|THIS/.test(text)) return { clock, offset };
+  if (start.isCertain("month")) return { clock, offset, repeats: { years: 1 } };
+  return { clock, offset, repeats: start.isCertain("weekday") ? { weeks: 1 } : undefined };
+}
+
+/** @returns When local clocks showed a time: twice as summer time ends, and never as it begins. */
+function listLocalTimes(clock: Temporal.PlainDateTime): number[] {
+  const zone = Temporal.Now.timeZoneId();
+  // Each day has one start, also where clocks change at midnight.
+  if (clock.equals(clock.withPlainTime())) return [clock.toZonedDateTime(zone).epochMilliseconds];
+  return (["earlier", "later"] as const)
+    .map((disambiguation) => clock.toZonedDateTime(zone, { disambiguation }))
+    .filter((time) => clock.equals(time.toPlainDateTime()))
+    .map((time) => time.epochMilliseconds);
+}
+
+/** @returns What chrono finds; null if that is not the whole text. */
+async function parseWhole(text: string, now: Date): Promise<ParsedResult | null> {
+  const { casual } = await import("chrono-node/en");
+  const [found] = casual.parse(text, now, { timezones: correctedZones });
+  return found === undefined || found.text.length < text.length ? null : found;
+}
+
+function toClock(parts: ParsedResult["start"]): Temporal.PlainDateTime {
+  const [year, month, day, ...time] =
+    (["year", "month", "day", "hour", "minute", "second", "millisecond"] as const)
+      .map((name) => parts.get(name)!);
+  return new Temporal.PlainDateTime(year, month, day, ...time);
+}
