@@ -48,6 +48,12 @@ Bun.plugin({
   },
 });
 
+// The tests' own servers are on loopback. Downloads may still need the machine's proxy.
+process.env.no_proxy = [
+  process.env.no_proxy || process.env.NO_PROXY || [],
+  "localhost,127.0.0.1,127.0.0.0/8,::1",
+].flat().join();
+
 // Files may share a process, in an order that varies. A command's flag, such as `--tls`, sets a variable too.
 let environment: NodeJS.ProcessEnv = {};
 beforeEach(() => {

@@ -12,6 +12,8 @@ import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_ad
 import { deleteNothingAdvice, warnOfMismatch } from "../../lib/kit/files/digest_mismatch.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import { progressLine } from "../../lib/kit/text/reading_progress.ts";
+import { writeErr } from "../../lib/kit/output.ts";
+import { findProxy } from "./http_proxy.ts";
 import type { NewFile } from "./new_file.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 
@@ -110,19 +112,25 @@ async function requestSnapshot(
     throw wrongUsage(`"${server}" is not host:port`);
   }
   if (!/:\d+$/.test(server)) url.port = String(defaultPort);
+  const proxy = findProxy(url, process.env);
+  if (proxy !== null) writeErr(`zoon: ${server}: the ${proxy.notice}\n`);
   let response: Response;
   try {
     response = await fetch(url, {
       headers: authorization === undefined ? {} : { authorization },
       redirect: "manual",
+      proxy: proxy?.url ?? false,
       ...(tls === undefined ? {} : { tls: toBunTlsOptions(tls, url.hostname) }),
     });
   } catch (error) {
+    if (proxy !== null) return `no answer (${(error as NodeJS.ErrnoException).code}). The ${proxy.notice}`;
     return `${explainFetchError(error)}. ` +
       "Use the server's HTTP port (admin.serverPort), which requires admin.enableServer=true";
   }
   const isFile = response.headers.get("content-type")?.startsWith("application/octet-stream") === true;
-  return response.ok && isFile ? response : explainRefusal(response.status, await response.text());
+  if (response.ok && isFile) return response;
+  const refusal = explainRefusal(response.status, await response.text());
+  return proxy === null ? refusal : `${refusal}. The ${proxy.notice}`;
 }
 
 function explainFetchError(error: unknown): string {
