@@ -25,7 +25,8 @@ export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
     const path = realpathSync(zooCfg);
     const old = `${path}.${makeOldFilesDirName("before", Date.now()).slice("version-2.".length)}`;
     const next = `${path}.tmp`;
-    const { uid, gid } = statSync(path);
+    const stats = statSync(path);
+    if (!stats.isFile()) throw new Error("it is not a regular file");
     // Copy the file to keep its permissions, since it may contain passwords.
     copyFileSync(path, old, constants.COPYFILE_EXCL);
     copyFileSync(path, next);
@@ -33,11 +34,11 @@ export function makeOnlyMember(zooCfg: string, member: EnsembleMember): string {
       encoding: "latin1",
       flush: true,
     });
-    if (process.getuid?.() === 0) { for (const each of [old, next]) chownSync(each, uid, gid); }
+    if (process.getuid?.() === 0) { for (const each of [old, next]) chownSync(each, stats.uid, stats.gid); }
     renameSync(next, path);
     return old;
   } catch (error) {
-    const cause = (error as NodeJS.ErrnoException).code ?? String(error);
+    const cause = (error as NodeJS.ErrnoException).code ?? (error as Error).message;
     throw failure(
       `the data of server ${member.id} is ready, but ${zooCfg} cannot be written (${cause}). ` +
         "Remove its server.N, group.N, weight.N and dynamicConfigFile lines yourself, and add:\n" +

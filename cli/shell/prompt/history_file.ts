@@ -1,4 +1,12 @@
-import { appendFileSync, chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname } from "node:path";
 import { resolveStateFilePath } from "../../lib/kit/files/state_path.ts";
 
@@ -24,9 +32,9 @@ export function historyPath(env: Readonly<Record<string, string | undefined>>): 
 export class HistoryFile {
   readonly #path: string | null;
 
-  /** @param path The history file; null to keep no history. */
+  /** @param path The history file. With null, a device or a pipe, no history is kept. */
   constructor(path: string | null) {
-    this.#path = path;
+    this.#path = path !== null && existsSync(path) && !statSync(path).isFile() ? null : path;
   }
 
   /** @returns The lines, oldest first. */

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import { closeSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isWrongUsage } from "../../../../cli/lib/kit/errors.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "../../../../cli/shell/prompt/history_file.ts";
 import { decodeLines } from "../../../../cli/lib/kit/text/lines.ts";
+import { runProcessSync } from "../../../kit/process.ts";
 import { Output } from "../../../../cli/shell/output.ts";
 import { checkPath } from "../../../../cli/lib/kit/path_check.ts";
 import { Progress } from "../../../../cli/lib/kit/text/progress.ts";
@@ -86,6 +87,20 @@ describe("history", () => {
       writeFileSync(path, lines.join("\n"));
       expect(new HistoryFile(path).load()).toEqual(lines.slice(-historyLinesMax));
       expect(readFileSync(path, "utf8").split("\n").length).toBe(historyLinesMax + 1);
+    });
+  });
+
+  test("leaves a pipe alone, also behind a link", () => {
+    withDirectory((directory) => {
+      const [pipe, link] = [join(directory, "pipe"), join(directory, "link")];
+      runProcessSync(["mkfifo", "-m", "666", pipe], { mustSucceed: true });
+      symlinkSync(pipe, link);
+      // Without a reader, a write would block.
+      const reader = openSync(pipe, "r+");
+      for (const path of [pipe, link]) new HistoryFile(path).append("ls /");
+      closeSync(reader);
+      expect(statSync(pipe).mode & 0o777).toBe(0o666);
+      expect(new HistoryFile(pipe).load()).toEqual([]);
     });
   });
 
