@@ -600,6 +600,23 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await page.run.stop();
   });
 
+  test("an edit keeps the line ends", async () => {
+    const page = await Console.start("--write");
+    await zk.create("/windows", "a=1\r\nb=2\r\n");
+    await using browser = await Browser.open(chromium!, { width: 1000, height: 700 });
+    await browser.goTo(`${page.url}/#/windows`);
+    await browser.click("Edit");
+    await browser.until(`document.activeElement.matches("textarea")`);
+    await browser.evaluate(`document.querySelector("textarea").setSelectionRange(3, 3)`);
+    await browser.type("0\n");
+    await browser.type("new");
+    await browser.click("Show what will happen");
+    await browser.click("Write");
+    await browser.until(`!document.querySelector("form.change")`);
+    expect((await latest("/windows")).text).toBe("a=10\r\nnew\r\nb=2\r\n");
+    await page.run.stop();
+  });
+
   test("an edit is merged with what somebody else wrote meanwhile", async () => {
     const page = await Console.start("--write");
     await zk.create("/shared", "port=1\nhost=a\nuser=x");

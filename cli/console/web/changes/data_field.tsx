@@ -7,6 +7,7 @@ import { decodeUtf8, isReadable } from "../data_view.ts";
 import { pack, unpack } from "../gzip.ts";
 import { useDraft } from "./drafts.ts";
 import { formatCounter, formatHex, parseCounter, parseHex } from "./hex_text.ts";
+import { keepLineEnds, toLineFeeds } from "./line_ends.ts";
 
 /** Longer data cannot be edited in hexadecimal. */
 const hexBytesMax = 64 * 1024;
@@ -86,6 +87,9 @@ export function DataField({ form: owner, before, onChange }: {
   };
   const forms: readonly Form[] = draft.counterBytes > 0 ? ["number", "hex"] : ["text", "hex"];
   const formatted = draft.form === "text" ? indentJson(draft.text) : null;
+  const shown = toLineFeeds(draft.text);
+  const edit = (text: string) =>
+    take({ ...draft, text: keepLineEnds(draft.text, text, (start ?? draft).text) });
   return (
     <div class="field">
       <div class="bar">
@@ -94,11 +98,11 @@ export function DataField({ form: owner, before, onChange }: {
           {problem || (draft.form === "text" ? describeJsonValidity(draft.text) : "")}
           {draft.isPacked && " Shown decompressed. It is gzipped again when saved."}
         </small>
-        {formatted !== null && formatted !== draft.text && (
+        {formatted !== null && formatted !== shown && (
           <button
             type="button"
             class="small"
-            onClick={() => take({ ...draft, text: formatted })}
+            onClick={() => edit(formatted)}
           >
             Add line breaks
           </button>
@@ -119,10 +123,10 @@ export function DataField({ form: owner, before, onChange }: {
       <textarea
         id="data"
         ref={field}
-        rows={Math.min(24, Math.max(4, draft.text.split("\n").length + 1))}
+        rows={Math.min(24, Math.max(4, shown.split("\n").length + 1))}
         spellcheck={false}
-        value={draft.text}
-        onInput={(event) => take({ ...draft, text: event.currentTarget.value })}
+        value={shown}
+        onInput={(event) => edit(event.currentTarget.value)}
       />
     </div>
   );
