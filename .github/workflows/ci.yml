@@ -49,6 +49,9 @@ jobs:
       - run: node scripts/bootstrap.mjs scripts/test.ts test/e2e/smoke_test.ts
       - if: runner.os == 'macOS'
         run: npm test
+      # The test would be skipped without PowerShell.
+      - if: runner.os == 'macOS'
+        run: pwsh -Version && npm test -- test/e2e/powershell_completion_test.ts
 
   # Only here does Docker itself build the Dockerfile, with the stage that compiles.
   image:

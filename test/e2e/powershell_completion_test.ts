@@ -8,13 +8,14 @@ import { zoonBinary } from "../kit/zoon.ts";
 
 /** Presses Tab at the `^` of each line, and prints the later arguments that each completion leads to. */
 const script = `
+Set-StrictMode -Version Latest
 zoon completion powershell | Out-String | Invoke-Expression
 function Show-Words { ConvertTo-Json -Compress @($args | Select-Object -Skip 2) }
 foreach ($line in $env:LINES_TYPED | ConvertFrom-Json) {
   $cursor = $line.IndexOf('^')
   $line = $line.Remove($cursor, 1)
   # The prompt, too, takes an error for no completion.
-  $found = try { TabExpansion2 $line $cursor } catch {}
+  $found = try { TabExpansion2 $line $cursor } catch { @{ CompletionMatches = @() } }
   $results = foreach ($match in $found.CompletionMatches) {
     $done = $line.Remove($found.ReplacementIndex, $found.ReplacementLength)
     Invoke-Expression ($done.Insert($found.ReplacementIndex, $match.CompletionText) -replace '^zoon', 'Show-Words')
@@ -54,6 +55,7 @@ test.skipIf(process.platform === "win32" || Bun.which("pwsh") === null).each(["S
       ["zoon shell get /none^", []],
       ["zoon shell get ^ last", paths.map((path) => [path, "last"])],
       ["zoon shell get /q/a*^xyz", get("/q/a*b")],
+      ["zoon status -s zk1 --js^", [["zk1", "--json"]]],
       ["zoon server --json --log-level=d^", get("--log-level=debug")],
     ];
     const { out, err } = await runProcess(

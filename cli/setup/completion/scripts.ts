@@ -67,6 +67,8 @@ complete -c zoon -f -a '(__zoon_complete)'
 const powershell = String.raw`# Completion of zoon's commands, flags and paths for PowerShell.
 Register-ArgumentCompleter -Native -CommandName zoon, zoon.exe -ScriptBlock {
     param($wordToComplete, $command, $cursor)
+    # Only within this block: not every element has a Value.
+    Set-StrictMode -Off
     $elements = @($command.CommandElements | Where-Object { $_.Extent.StartOffset -lt $cursor })
     $words = @($elements | ForEach-Object { if ($_.Value -is [string]) { $_.Value } else { $_.Extent.Text } })
     if ($elements[-1].Extent.EndOffset -lt $cursor) { $words += '' }
