@@ -19,7 +19,7 @@ export const correctedZones: Record<string, number> = Object.fromEntries(
 const sharedNames: Record<string, Record<string, number> | undefined> = {
   AMT: { Amazon: -4, Armenia: 4 },
   AST: { Atlantic: -4, Arabia: 3 },
-  BST: { British: 1, Bangladesh: 6, Bougainville: 11 },
+  BST: { British: 1, Bangladesh: 6 },
   CDT: { Central: -5, Cuba: -4 },
   // chrono takes CET in summer for CEST, but Algeria has no summer time.
   CET: { Central: 1 },
