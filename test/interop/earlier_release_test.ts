@@ -6,8 +6,8 @@ import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.8.0. */
-const release = "b8ad3908";
+/** Zoon 0.9.0. */
+const release = "fdda4436";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
