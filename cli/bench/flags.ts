@@ -5,6 +5,8 @@
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { createMillisecondsParser, createWholeNumberParser, parseDurationFlag } from "../lib/kit/flags.ts";
+import { warnOnce } from "../lib/kit/output.ts";
+import { findTimeWarning } from "../lib/kit/value_warnings.ts";
 import { votersMax } from "../lib/servers/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
 
@@ -183,14 +185,20 @@ export function parseFaultFlag(text: string, earlier: readonly Fault[] = []): re
   }
   const [action, delay] = what.split(/=(.*)/);
   const delayMs = delay === undefined ? undefined : createMillisecondsParser(fsyncDelayMs.max)(delay);
-  const lengthMs = length === undefined ? Infinity : parseDurationFlag(length);
+  const lengthMs = length === undefined ? Infinity : parseFaultTime(length);
   const read = {
     text,
     action: action as Fault["action"],
     delayMs,
     subject,
-    atMs: parseDurationFlag(at),
+    atMs: parseFaultTime(at),
     lengthMs,
   };
   return [...earlier, read].sort((a, b) => a.atMs - b.atMs);
+}
+
+function parseFaultTime(text: string): number {
+  const ms = parseDurationFlag(text);
+  warnOnce(findTimeWarning("in --fault,", text, ms));
+  return ms;
 }

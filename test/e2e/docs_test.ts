@@ -68,6 +68,7 @@ for (const path of [join(root, "README.md"), ...pages]) {
       }
       const run = runProcessSync(command, { cwd: directory, env: environment });
       expect(run.code, run.out + run.err).toBe(0);
+      expect(run.err).not.toMatch(/zoon: warning| is read as | is empty;|The data is a dash/);
       if (output !== null && !matches(run.out, output)) expect(run.out).toBe(output);
     });
   });

@@ -8,6 +8,7 @@ export interface Printed extends Disposable {
 }
 
 export function collectPrinted(): Printed {
+  output.printedWarnings.clear();
   const printed = { out: "", err: "", [Symbol.dispose]: () => spy.mockRestore() };
   const spy = spyOn(output, "writeAll").mockImplementation((descriptor, text) => {
     printed[descriptor === 1 ? "out" : "err"] += text;

@@ -1,7 +1,14 @@
 /** Checks that all commands share, so that no argument is silently dropped or misread. */
 import type { CommandUnknownOpts, Option } from "@commander-js/extra-typings";
 import { wrongUsage } from "./errors.ts";
-import { writeErr } from "./output.ts";
+import { warnOnce, writeErr } from "./output.ts";
+import {
+  describeEmptyValue,
+  findSwallowedFlag,
+  findTextWarning,
+  findThousandsDot,
+  findTimeWarning,
+} from "./value_warnings.ts";
 
 /** Warns when a flag's value replaces an earlier one. The warning has no values, as they may be secret. */
 export function warnOfRepeats(command: CommandUnknownOpts): void {
@@ -54,4 +61,74 @@ export function refuseDash(command: CommandUnknownOpts): void {
   throw wrongUsage(
     `${flag?.long ?? command.name()} does not take - for standard input or output: give a path`,
   );
+}
+
+/**
+ * Warns of doubtful values of flags, in a command and its subcommands. A warning is printed as its flag is
+ * read, since it may explain an error that follows.
+ *
+ * @param words The whole command line.
+ */
+export function warnOfFlagValues(command: CommandUnknownOpts, words: readonly string[]): void {
+  const isFlag = (word: string) =>
+    ["-h", "--help"].includes(word) ||
+    command.options.some(({ short, long }) => [short, long].includes(word));
+  for (const option of command.options.filter(({ required }) => required)) {
+    const flag = option.long!;
+    command.on(`option:${option.name()}`, (text: string) => {
+      if (!words.includes(`${flag}=${text}`)) warnOnce(findSwallowedFlag(flag, text, isFlag));
+      if (isMissingAddress(command, option)) return;
+      findValueWarnings(option, text, command.getOptionValue(option.attributeName())).forEach(warnOnce);
+    });
+  }
+  for (const child of command.commands) warnOfFlagValues(child, words);
+}
+
+/** The name that the help gives a flag's value tells its kind. @param value What the text was read as. */
+function findValueWarnings({ flags, long }: Option, text: string, value: unknown): (string | undefined)[] {
+  if (/<(?:text|breaks)>/.test(flags)) return [];
+  const numbers = /<(?:n|bytes|ms)>/.test(flags) ? text.split(/[, -]+/) : [];
+  return [
+    findTextWarning(long!, text),
+    ...flags.endsWith("<time>") ? [findTimeWarning(long!, text, value)] : [],
+    ...numbers.map((number) => findThousandsDot(long!, number)),
+  ];
+}
+
+/** Addresses and arguments with which a command works even if they are empty. They only get a warning. */
+const mayBeEmpty = [
+  "shell --server",
+  "mirror --members",
+  "snapshot path",
+  "at time",
+  "zk-server action",
+  "zk-server zoo_cfg",
+];
+
+function isMissingAddress(command: CommandUnknownOpts, option: Option): boolean {
+  const value = command.getOptionValue(option.attributeName());
+  return typeof value === "string" && /^[\s,]*$/.test(value) && /<(?:host|address)/.test(option.flags) &&
+    !mayBeEmpty.includes(`${command.name()} ${option.long}`);
+}
+
+/**
+ * Refuses an empty address or argument, which usually comes from an unset variable. Warns of other doubtful
+ * arguments.
+ *
+ * @throws {CliError}
+ */
+export function refuseEmptyValues(command: CommandUnknownOpts): void {
+  const flag = command.options.find((option) => isMissingAddress(command, option));
+  if (flag !== undefined) throw wrongUsage(describeEmptyValue(flag.long!));
+  const { args, registeredArguments } = command;
+  // `mirror --promote` and `backup save -s` leave out their first argument.
+  const first = ["mirror", "save"].includes(command.name()) ? registeredArguments.length - args.length : 0;
+  for (const [at, text] of args.entries()) {
+    const name = (registeredArguments[first + at] ?? registeredArguments.at(-1)).name();
+    // The rest is the command line of another program, or text to search for.
+    if (["command", "words", "terms"].includes(name)) return;
+    const warning = findTextWarning(`the argument <${name}>`, text);
+    if (text === "" && !mayBeEmpty.includes(`${command.name()} ${name}`)) throw wrongUsage(warning!);
+    warnOnce(warning);
+  }
 }

@@ -3,8 +3,8 @@ import { ExitCode } from "./errors.ts";
 import { describeFileError } from "./files/file_reason.ts";
 
 /**
- * Warnings that the shell has printed with their line. The client library gives some of the same warnings,
- * and must not repeat them.
+ * Warnings that have been printed. The client library gives some of the same warnings as the shell, and must
+ * not repeat them.
  */
 export const printedWarnings = new Set<string>();
 
@@ -76,6 +76,13 @@ export function writeOut(text: string): void {
 /** Writes to stderr. A failure is ignored: there is no other place to report it. */
 export function writeErr(text: string): void {
   writeAll(2, text);
+}
+
+/** Prints a warning on stderr, unless there is none or it was printed before. */
+export function warnOnce(message: string | undefined): void {
+  if (message === undefined || printedWarnings.has(message)) return;
+  printedWarnings.add(message);
+  writeErr(`zoon: warning: ${message}\n`);
 }
 
 const chunkLength = 64 * 1024;

@@ -7,7 +7,13 @@ import {
 } from "@commander-js/extra-typings";
 import { CliError, ExitCode, wrongUsage } from "./errors.ts";
 import { describeFileSystemError } from "./files/file_reason.ts";
-import { inheritParentFlags, refuseDash, warnOfRepeats } from "./flag_checks.ts";
+import {
+  inheritParentFlags,
+  refuseDash,
+  refuseEmptyValues,
+  warnOfFlagValues,
+  warnOfRepeats,
+} from "./flag_checks.ts";
 import { writeErr, writeOut } from "./output.ts";
 import { getProgramName } from "./self.ts";
 import { formatVersion } from "./version.ts";
@@ -88,6 +94,7 @@ export function buildProgram(
       refuseExcessArguments(command);
       inheritParentFlags(command);
       refuseDash(command);
+      refuseEmptyValues(command);
     })
     .showHelpAfterError("(-h prints the help)")
     .exitOverride()
@@ -206,6 +213,7 @@ export async function runProgram(
     refuseHelpWithValue(words, command);
     return "";
   });
+  warnOfFlagValues(program, words);
   try {
     await program.parseAsync(withHelpFlag(program, words), { from: "user" });
     return undefined;
