@@ -1,5 +1,6 @@
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { type CliError, wrongUsage } from "../lib/kit/errors.ts";
+import { findSwallowedFlag, findTextWarning, findTimeWarning } from "../lib/kit/value_warnings.ts";
 import { decodeBase64 } from "./operands.ts";
 import { findPathWarnings, refuseEmptyVariable, resolvePath } from "./place.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
@@ -28,11 +29,14 @@ export interface CallContext {
 /** A parsed command line. */
 export interface ParsedCall {
   readonly call: Call;
+  /** True if the line only asks for the command's help. */
   readonly help: boolean;
-  /** The words of the line, without a trailing comment. */
+  /** The words after the command's name, without a trailing comment. */
   readonly words: readonly Word[];
-  /** Warnings about operands that may not do what the user intended. */
+  /** Warnings about words that may not do what the user intended. */
   readonly warnings: readonly string[];
+  /** Warnings about the unit of a time. They do not fail `--strict`, since the time may well be right. */
+  readonly timeWarnings: readonly string[];
 }
 
 /**
@@ -48,12 +52,16 @@ export function parseCall(
   all: readonly Word[],
   context: CallContext = {},
 ): ParsedCall {
-  const { given, operands, words } = separateFlagsAndOperands(command, all, context.isLine === true);
+  const { given, operands, words, warnings } = separateFlagsAndOperands(
+    command,
+    all,
+    context.isLine === true,
+  );
   for (const { source } of words) if (source.problem !== null) throw wrongUsage(source.problem);
   const json = context.json === true || given.has("json");
   if (given.has("help")) {
     if (operands.length > 0) throw helpWithOperandsError(command, words);
-    return { call: new Arguments({}, [], null, json, []), help: true, words, warnings: [] };
+    return { call: new Arguments({}, [], null, json, []), help: true, words, warnings: [], timeWarnings: [] };
   }
   const flags = parseFlagValues(command, given);
   const place = context.place ?? null;
@@ -67,11 +75,11 @@ export function parseCall(
   // `check` needs no real path or data, so it can run even if those operands are placeholders.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
-  const warnings = command.findWarnings?.(call, words) ?? [];
+  if (command.findWarnings) warnings.push(...command.findWarnings(call, words));
   for (let at = 0; at < placed.length; at++) {
     for (const warning of findOperandWarnings(command, at, placed[at], context)) warnings.push(warning);
   }
-  return { call, help: false, words, warnings };
+  return { call, help: false, words, warnings, timeWarnings: findTimeWarnings(command, given, call) };
 }
 
 /** @returns The call with the content of its `--file` as data. @throws {CliError} */
@@ -154,10 +162,11 @@ class Arguments implements Call {
   }
 }
 
-/** Sorts words into flags and operands, up to a comment. */
+/** Sorts words into flags and operands, up to a comment. Warns of words that may be in the wrong group. */
 function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[], isLine: boolean) {
   const given = new Map<string, Word | null>();
   const operands: Word[] = [];
+  const warnings: string[] = [];
   let onlyOperands = command.literal === true;
   let at = 0;
   for (; at < words.length; at++) {
@@ -165,6 +174,7 @@ function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[],
     const hasHash = isLine && word.bare.startsWith("#");
     if (hasHash && isComment(word, nextOperand(command, operands.length, given.has("file")))) break;
     if (onlyOperands || !looksLikeFlag(command, word)) {
+      if (!onlyOperands && isDashForInput(command, operands.length, word)) warnings.push(dashWarning);
       operands.push(word);
     } else if (word.text === "--") {
       onlyOperands = true;
@@ -172,6 +182,8 @@ function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[],
       for (const { name, spec, valueAt } of readFlagWord(command, word)) {
         const value = spec.value === undefined ? null : valueAt === null ? words[++at] : word.from(valueAt);
         if (value === undefined) throw usageError(command, `${word.text} needs a value: <${spec.value}>`);
+        const warning = value && findFlagWarning(command, name, value);
+        if (warning) warnings.push(warning);
         const earlier = given.get(name) ?? null;
         if (earlier !== null && spec.repeats !== true) {
           throw usageError(command, `${word.text} is given twice`);
@@ -180,7 +192,39 @@ function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[],
       }
     }
   }
-  return { given, operands, words: at < words.length ? words.slice(0, at) : words };
+  return { given, operands, words: at < words.length ? words.slice(0, at) : words, warnings };
+}
+
+const dashWarning =
+  "The data is a dash. To read standard input, write -f -; if the dash is intended, put -- before it";
+
+function isDashForInput(command: ShellCommand, at: number, { bare, text }: Word): boolean {
+  return bare === "-" && text === "-" && "file" in command.flags && operandAt(command, at)?.kind === "data";
+}
+
+function findFlagWarning(command: ShellCommand, name: string, value: Word): string | undefined {
+  if (looksLikeFlag(command, value)) {
+    return findSwallowedFlag(`--${name}`, value.text, (word) => findFlag(command, word) !== null);
+  }
+  const isData = command.flags[name].value === "text";
+  return isData || value.isPending ? undefined : findTextWarning(`--${name}`, value.text);
+}
+
+function findTimeWarnings(
+  command: ShellCommand,
+  given: ReadonlyMap<string, Word | null>,
+  call: Call,
+): string[] {
+  const warnings: (string | undefined)[] = [];
+  for (const [name, word] of given) {
+    if (word === null || !["time", "ttl"].includes(command.flags[name].value!)) continue;
+    warnings.push(findTimeWarning(`--${name}`, word.text, call.flags[name]));
+  }
+  const [spec, word] = [command.operands[0], call.operands[0]];
+  if (spec?.name === "time" && !word.isPending) {
+    warnings.push(findTimeWarning(command.name, word.text, spec.check!(word)));
+  }
+  return warnings.filter((each) => each !== undefined);
 }
 
 /** @returns The definition of the next operand. @param hasFile True if `--file` replaces the data operand. */
@@ -356,13 +400,16 @@ function findOperandWarnings(
   const mayBeEmpty = kind === "data" || command.literal === true;
   return [
     word.isPending ? undefined : warning?.(word),
-    mayBeEmpty || word.emptyPart === undefined
-      ? undefined
-      : `$${word.emptyPart} in the ${name} is empty or blank`,
+    mayBeEmpty ? undefined : findOperandTextWarning(name, word),
     isLine === true && word.bare.startsWith("#")
       ? `# is the start of the ${name} here, not a comment; if this is intended, put the word in quotes`
       : undefined,
   ].filter((each) => each !== undefined);
+}
+
+function findOperandTextWarning(name: string, { emptyPart, isPending, text }: Word): string | undefined {
+  if (emptyPart !== undefined) return `$${emptyPart} in the ${name} is empty or blank`;
+  return isPending ? undefined : findTextWarning(`The argument <${name}>`, text);
 }
 
 /** @returns A hint to add to the error, if the user seems to have meant the data as a comment. */

@@ -24,7 +24,7 @@ export const deleteAllCommand = defineCommand({
       read: makeIntegerParser("-b"),
       about: "Znodes per transaction; 0 deletes one by one",
     },
-    "dry-run": { short: "n", about: "Only list what would be deleted" },
+    "dry-run": { short: "n", about: "Only list what would be deleted; with --json, only count it" },
     ...ifExistsFlag,
   },
   operands: [{ name: "path", kind: "path", repeats: true }],

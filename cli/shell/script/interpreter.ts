@@ -170,7 +170,7 @@ export class Interpreter implements LineRunner {
   }
 
   /** @throws {CliError} With `--strict`. */
-  #warn({ warnings }: Statement, line: Line): void {
+  #warn({ warnings, timeWarnings }: Statement, line: Line): void {
     if (warnings.length > 0 && this.#isStrict) {
       throw wrongUsage(`${warnings.join("\n")}\n--strict refuses a line with a warning`);
     }
@@ -178,6 +178,7 @@ export class Interpreter implements LineRunner {
       printedWarnings.add(message);
       this.#onWarning(message, line.number);
     }
+    for (const message of timeWarnings) this.shell.warn(message);
   }
 
   async #run(statement: Statement, line: Line): Promise<Outcome> {

@@ -4,23 +4,16 @@
  */
 import { type CliError, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeUnknownCommand, findCommand } from "../find_command.ts";
-import { type CallContext, parseCall } from "../parse_call.ts";
+import { type CallContext, parseCall, type ParsedCall } from "../parse_call.ts";
 import type { Call, ShellCommand } from "../shell_command.ts";
 import { type Lookup, splitLine, type Word } from "../words.ts";
 import { isVariableName } from "./variables.ts";
 import { findWordWarnings, mayNeedWarning } from "./word_warnings.ts";
 
-export interface Statement {
+export interface Statement extends ParsedCall {
   /** The variable that gets the result; null if the result is printed. */
   readonly name: string | null;
   readonly command: ShellCommand;
-  readonly call: Call;
-  /** True if the line only asks for the command's help. */
-  readonly help: boolean;
-  /** The words after the command's name, without a comment. */
-  readonly words: readonly Word[];
-  /** Warnings that the line may not do what the user intended. */
-  readonly warnings: readonly string[];
 }
 
 /** A line that cannot run. */
@@ -67,13 +60,21 @@ export function readWords(
     if (openQuote !== null && !endsInComment(command, rest, scope)) {
       throw wrongUsage(`The ${openQuote} is never closed`);
     }
-    const { call, help, words, warnings } = parseCall(command, rest, scope);
+    const { call, help, words, warnings, timeWarnings } = parseCall(command, rest, scope);
     if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
     const all = words.some(mayNeedWarning)
       ? [...words.flatMap((word) => findWordWarnings(word, scope.names ?? [])), ...warnings]
       : warnings;
-    return { name, command, call, help, words, warnings: all.length > 1 ? [...new Set(all)] : all };
+    return {
+      name,
+      command,
+      call,
+      help,
+      words,
+      timeWarnings,
+      warnings: all.length > 1 ? [...new Set(all)] : all,
+    };
   } catch (error) {
     return { name, command, words: rest, error };
   }

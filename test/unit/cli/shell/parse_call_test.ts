@@ -182,3 +182,52 @@ test("nearest() recognises typing errors, swaps and beginnings, and nothing else
   expect(findClosestWord("sl", names)).toBe("ls");
   expect(findClosestWord("printwatches", names)).toBeNull();
 });
+
+describe("doubtful values", () => {
+  const warningsOf = (line: string) => [...parse(line).warnings, ...parse(line).timeWarnings];
+
+  test.each([
+    ['export /a ""', "<file> is empty"],
+    ['import /a ""', "<file> is empty"],
+    ['find /a --name ""', "--name is empty"],
+    ['digest "u:p\\r"', "ends with a carriage return"],
+    ["find /a --name --json", "write --name=--json"],
+    ["wait /a --data --gone", "write --data=--gone"],
+    ["wait /a --timeout 5000", "write 5000s or 5000ms"],
+    ["sleep 500", "sleep 500 is read as 500 s"],
+    ["create -t 60 /a", "--ttl 60 is read as 60 ms"],
+    ["status --timeout 5", "write 5s or 5ms"],
+    ["ensemble slow 1 --delay 2", "write 2s or 2ms"],
+  ])("%s gets a warning", (line, warning) => {
+    expect(warningsOf(line)).toEqual([expect.stringContaining(warning)]);
+  });
+
+  test("each command that can read its data from a file warns of a bare dash", () => {
+    const all = commandTable.filter(({ flags, operands }) => "file" in flags && operands[1]?.kind === "data");
+    expect(all.length).toBeGreaterThan(2);
+    for (const { name } of all) {
+      expect(warningsOf(`${name} /a -`)).toEqual([expect.stringContaining("write -f -")]);
+      expect(["-- -", "'-'", "-f -", '""'].flatMap((data) => warningsOf(`${name} /a ${data}`))).toEqual([]);
+    }
+  });
+
+  test("correct lines and all examples get no warning", () => {
+    const lines = [
+      'wait /a --data ""',
+      "find /a --name=--json",
+      "find /a --name '--json'",
+      "export /a -",
+      "sleep 300",
+    ];
+    const examples = commandTable.flatMap(({ name, examples }) =>
+      examples.filter((each) => each.startsWith(`${name} /`))
+    );
+    expect([...lines, ...examples].flatMap(warningsOf)).toEqual([]);
+  });
+});
+
+test("the help of deleteall says that a dry run with --json only counts", () => {
+  expect(findFlag(findCommand(commandTable, "deleteall")!, "--dry-run")!.about).toContain(
+    "with --json, only count",
+  );
+});
