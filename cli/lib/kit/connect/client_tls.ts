@@ -15,6 +15,7 @@ import { type Store, type StoredKey } from "../../../../src/tls/store.ts";
 import { type ClientSettings, readApacheClientSettings } from "./apache_client_settings.ts";
 import { wrongUsage } from "../errors.ts";
 import { readNamedFile } from "../files/read_named_file.ts";
+import { warnOnce } from "../output.ts";
 import { passwordVariable, tlsVariables } from "./tls_flags.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -134,13 +135,20 @@ function findTlsFiles(environment: Environment): Files | undefined {
   const value = (name: keyof typeof tlsVariables) => environment[tlsVariables[name]] || undefined;
   const password = environment[passwordVariable] ?? "";
   const [ca, cert, key] = [value("ca"), value("cert"), value("key")];
-  if (
-    ca === undefined && cert === undefined && key === undefined &&
-    !/^(?:true|1|yes)$/i.test(value("tls") ?? "")
-  ) {
+  if (ca === undefined && cert === undefined && key === undefined && !asksForTls(value("tls"))) {
     return findApacheTlsFiles(readApacheClientSettings(environment));
   }
   return { ca, cert, key, caPassword: password, keyPassword: password };
+}
+
+/** Reads `ZOON_TLS`. A file of variables may leave quotes or a carriage return in its value. */
+function asksForTls(text = ""): boolean {
+  const word = text.trim().replace(/^(["'])(.*)\1$/, "$2");
+  if (/^(?:true|t|1|yes|y|on|enabled?|required?)$/i.test(word)) return true;
+  if (!/^(?:false|f|0|no|n|off|disabled?|)$/i.test(word)) {
+    warnOnce(`${tlsVariables.tls} has an unknown value, so it does not turn on TLS; write true or false`);
+  }
+  return false;
 }
 
 /**

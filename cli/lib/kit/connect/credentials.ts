@@ -6,7 +6,8 @@ import { type CredentialFlags, credentialsVariable } from "./client_flags.ts";
 import { readJaasUser } from "./client_jaas.ts";
 import { wrongUsage } from "../errors.ts";
 import { describeFileError } from "../files/file_reason.ts";
-import { writeErr } from "../output.ts";
+import { warnOnce } from "../output.ts";
+import { describeEmptyValue } from "../value_warnings.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -20,6 +21,11 @@ export function readCredentials(
   { auth = [], authFile, jaas }: CredentialFlags,
   environment: Environment = process.env,
 ): Pick<ClientOptions, "sasl"> & { readonly auth: readonly Credentials[] } {
+  // With the scheme digest a wrong password is not an error: it just gives a different id. All flags are
+  // checked for a carriage return.
+  if (auth.some((text) => /[^\S\r]$/.test(text))) {
+    warnOnce("--auth ends with white space, which counts as part of the password");
+  }
   const all = [
     ...auth.map((text) => parse(text, "--auth")),
     ...authFile === undefined ? [] : parseLines(readSecret(authFile), authFile),
@@ -52,9 +58,8 @@ function parseLines(text: string, source: string): ReturnType<typeof parse>[] {
   const lines = normalizeText(text).split("\n").map((line) => line.trimStart()).filter((line) =>
     /^[^#]/.test(line)
   );
-  // With the scheme digest a wrong password is not an error: it just gives a different id.
   if (lines.some((line) => line !== line.trimEnd())) {
-    writeErr(`zoon: warning: ${source}: a line ends with a space, which counts as part of the password\n`);
+    warnOnce(`${source}: a line ends with a space, which counts as part of the password`);
   }
   return lines.map((line) => parse(line, source));
 }
@@ -73,6 +78,10 @@ function parse(text: string, source: string): { readonly scheme: string; readonl
     throw wrongUsage(
       `${source}: credentials must have the form scheme:credentials, such as digest:user:password`,
     );
+  }
+  const [, user, password] = /^(?:digest|sasl):([^:]*):(.*)$/s.exec(text) ?? [];
+  if (user === "" || password === "") {
+    warnOnce(describeEmptyValue(`${source}: the ${user === "" ? "user name" : "password"}`));
   }
   return { scheme: text.slice(0, colon), auth: text.slice(colon + 1) };
 }

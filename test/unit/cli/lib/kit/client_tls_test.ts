@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { loadTlsOptions } from "../../../../../cli/lib/kit/connect/client_tls.ts";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
+import { collectPrinted } from "../../../../kit/printed.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 import { locateStore } from "../../../../kit/tls_stores.ts";
 
@@ -117,4 +118,17 @@ test("a variable may hold PEM itself, and no message repeats it", () => {
     .toEqual(loadTlsOptions({ ZOON_CA: locateStore("ca.pem"), ZOON_CERT: locateStore("plain.pem") }));
   expect(() => loadTlsOptions({ ZOON_CERT: inVariable("encrypted.pem") }))
     .toThrow(/^the PEM text in the variable cannot be used: the password of its key is wrong or missing$/);
+});
+
+test("ZOON_TLS takes the usual words for on and off, and warns of others", () => {
+  using printed = collectPrinted();
+  for (const ZOON_TLS of ["on", "ON", "true\r", " 1", '"true"', "y", "enabled"]) {
+    expect(loadTlsOptions({ ZOON_TLS })).toEqual({});
+  }
+  for (const ZOON_TLS of ["", "Off", "false\r", "0", "no"]) {
+    expect(loadTlsOptions({ ZOON_TLS })).toBeUndefined();
+  }
+  expect(printed.err).toBe("");
+  expect(loadTlsOptions({ ZOON_TLS: "ture" })).toBeUndefined();
+  expect(printed.err).toContain("ZOON_TLS has an unknown value");
 });

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { readCredentials } from "../../../../../cli/lib/kit/connect/credentials.ts";
+import { collectPrinted } from "../../../../kit/printed.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const directory = makeTempDir();
@@ -76,4 +77,16 @@ test("files that PowerShell wrote, or that came out of a variable, are read", ()
   expect(readCredentials({ jaas: saved("client.conf", readFileSync(jaas, "utf8")) }, {}).sasl).toEqual(bob);
   const inOneLine = file("line.conf", readFileSync(jaas, "utf8").replaceAll("\n", "\\n"));
   expect(readCredentials({ jaas: inOneLine }, {}).sasl).toEqual(bob);
+});
+
+test.each([
+  ["bob:secret ", "ends with white space"],
+  ["bob:secret\n", "ends with white space"],
+  ["bob:", "the password is empty"],
+  [":secret", "the user name is empty"],
+])("the login %j is kept, with a warning that has no secret", (auth, warning) => {
+  using printed = collectPrinted();
+  expect(readCredentials({ auth: [`digest:${auth}`] }, {}).auth).toEqual([{ scheme: "digest", auth }]);
+  expect(printed.err).toContain(warning);
+  expect(printed.err).not.toContain("secret");
 });
