@@ -53,7 +53,7 @@ function buildAdminPort(input: ConfigInput): HttpPort | undefined {
   const needsCertificate = values["admin.needClientAuth"];
   const isAsked = input.whereOf.has("admin.serverPort") || host !== undefined || hasTls || needsCertificate;
   if (!(values["admin.enableServer"] ?? isAsked)) return undefined;
-  const plain = { host: chooseHost(host, input), port };
+  const plain = { host: chooseHost("admin.serverAddress", input), port };
   if (!hasTls) {
     if (needsCertificate) {
       refuse(
@@ -77,7 +77,7 @@ function buildAdminPort(input: ConfigInput): HttpPort | undefined {
 function buildMetricsPorts(input: ConfigInput): { plain?: HttpPort; secure?: HttpPort } {
   const { values } = input;
   if (values["metricsProvider.className"] !== prometheusProvider) return {};
-  const host = chooseHost(values["metricsProvider.httpHost"], input);
+  const host = chooseHost("metricsProvider.httpHost", input);
   const port = values["metricsProvider.httpPort"], securePort = values["metricsProvider.httpsPort"];
   if (securePort === undefined) return { plain: { host, port } };
   const clientAuth = values["metricsProvider.ssl.need.client.auth"]
@@ -97,6 +97,16 @@ function buildMetricsPorts(input: ConfigInput): { plain?: HttpPort; secure?: Htt
 }
 
 /** The address to listen on. Without a zoo.cfg, it defaults to that of the client port. */
-function chooseHost(configured: string | undefined, { file, values }: ConfigInput): string {
+function chooseHost(
+  key: "admin.serverAddress" | "metricsProvider.httpHost",
+  { file, values, notices }: ConfigInput,
+): string {
+  const configured = values[key];
+  if (configured === "") {
+    const message =
+      "An empty address means 127.0.0.1, as in Apache ZooKeeper. For all addresses, write 0.0.0.0";
+    notices.push(makeWarning(message, { key }, `set ${key} to 127.0.0.1, or to 0.0.0.0`));
+    return "127.0.0.1";
+  }
   return normalizeWildcardHost(configured ?? (file === undefined ? values.clientPortAddress : undefined));
 }

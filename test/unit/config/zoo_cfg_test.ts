@@ -463,6 +463,14 @@ describe("myid", () => {
 describe("the HTTP ports", () => {
   const httpOf = (lines: string) => load({ cfg: `${minimal}\n${lines}` }).config.http;
 
+  test("an empty address means loopback, as in Apache", () => {
+    const provider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+    const { admin, metrics } = httpOf(
+      `admin.serverAddress=\nmetricsProvider.className=${provider}\nmetricsProvider.httpHost=`,
+    );
+    expect([admin?.host, metrics?.host]).toEqual(["127.0.0.1", "127.0.0.1"]);
+  });
+
   test("none is opened unless a key asks for it", () => {
     expect(httpOf("admin.enableServer=false\nadmin.serverPort=9090").admin).toBeUndefined();
     expect(httpOf("admin.serverPort=9090").admin).toEqual({ host: "", port: 9090 });
