@@ -9,7 +9,8 @@ import {
 } from "../../../src/recipes/mod.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { HeldRun } from "../../lib/kit/process/held_command.ts";
-import { writeOut } from "../../lib/kit/output.ts";
+import { warnOnce, writeOut } from "../../lib/kit/output.ts";
+import { canPublishHost } from "../../lib/kit/published_host.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { formatServer } from "../../../src/client/connection_string.ts";
 import { showText } from "../../lib/kit/text/show.ts";
@@ -123,6 +124,12 @@ function parseRegistration(
   const [, address, port] = /^\[?(.+?)\]?:(\d{1,5})$/.exec(register) ?? [];
   if (address === undefined || Number(port) > 65535) {
     throw wrongUsage(`--register takes address:port, not "${register}"`);
+  }
+  if (!canPublishHost(address) || Number(port) === 0) {
+    warnOnce(
+      `--register publishes "${showText(register)}", to which clients cannot connect; ` +
+        "write one host and its port, such as 10.0.0.7:8080",
+    );
   }
   return { name, address, port: Number(port), payload: parsePayload(payload) };
 }

@@ -46,6 +46,7 @@ export function defineMirrorCommand() {
     .action(async (hosts, directory, flags) => {
       const words = [hosts, directory].filter((word) => word !== undefined);
       if (flags.promote) {
+        if (flags.members?.trim()) (await import("./member_warnings.ts")).warnOfMembers(flags.members);
         const { promoteMirror } = await import("./promote.ts");
         process.exitCode = promoteMirror(words, flags);
       } else {

@@ -106,7 +106,8 @@ export function buildContainerFiles(
   ];
   const extra = readExtraConfigLines(variables);
   const port = variables.getFirstValue("ZOO_PORT_NUMBER", "ZOOKEEPER_CLIENT_PORT");
-  const servers = buildServerLines(variables, port ?? "2181");
+  const { logLevel, warnings } = readLogLevel(variables);
+  const servers = buildServerLines(variables, port ?? "2181", warnings);
   const listsServers = [...servers, ...extra].some((line) => /^(?:server\.\d|dynamicConfigFile=)/.test(line));
   if (!listsServers && [...given, ...extra].includes("standaloneEnabled=false")) {
     // Configure a single-member ensemble, as the official image does.
@@ -139,7 +140,6 @@ export function buildContainerFiles(
     throw new VariableError(parseConfigKey(broken), "its value has more than one line");
   }
 
-  const { logLevel, warnings } = readLogLevel(variables);
   if (!listsServers && servers.length === 0 && Number(id.myId) > 1) {
     warnings.push(
       `${id.idVariable} is ${id.myId}, but no variable lists the servers: this one runs alone, with data of its own`,
@@ -195,19 +195,29 @@ export function readId(variables: Variables): ContainerId {
   return { myId, idVariable };
 }
 
+/** Matches one server of Bitnami's or Confluent's list: its address, and perhaps its id. */
+const serverPattern = /^((?:\[[^\]]+\]|[^:]+):\d+:\d+(?::[a-z]+)?)(?:::(\d+))?$/i;
+
 /**
  * Reads `server.1=zk1:2888:3888;2181 …` (official), `zk1:2888:3888::1,zk2:2888:3888::2` (Bitnami), or
  * `zk1:2888:3888;zk2:2888:3888` (Confluent). In Confluent's image each server has a client port of its own.
  */
-function buildServerLines(variables: Variables, clientPort: string): string[] {
+function buildServerLines(variables: Variables, clientPort: string, warnings: string[]): string[] {
   const name = variables.get("ZOO_SERVERS") === undefined ? "ZOOKEEPER_SERVERS" : "ZOO_SERVERS";
   const text = variables.get(name) ?? "";
   if (/^server\.\d+=/.test(text)) return text.split(/[\s,]+/).filter((word) => word !== "");
   const servers = text.split(/[\s,;]+/).filter((word) => word !== "");
-  if (servers.length < 2) return [];
+  if (servers.length < 2) {
+    if (text !== "" && !serverPattern.test(servers[0] ?? "")) {
+      warnings.push(
+        `${name} has no effect, since ${JSON.stringify(text)} is not a list of servers. ` +
+          "Write one such as zk1:2888:3888,zk2:2888:3888,zk3:2888:3888",
+      );
+    }
+    return [];
+  }
   return servers.map((server, index) => {
-    const [, address, id = index + 1] =
-      /^((?:\[.+\]|[^:]+):\d+:\d+(?::[a-z]+)?)(?:::(\d+))?$/i.exec(server) ?? [];
+    const [, address, id = index + 1] = serverPattern.exec(server) ?? [];
     if (address === undefined) {
       throw new VariableError(name, `"${server}" must be host:2888:3888, or host:2888:3888::id`);
     }

@@ -237,3 +237,24 @@ test("beside ZOO_SERVERS, ZOOKEEPER_SERVERS gets only a warning", () => {
   expect(filesOf({ ZOO_SERVERS: "a:2888:3888,b:2888:3888", ZOOKEEPER_SERVERS: "a,b" }).warnings)
     .toEqual(["these variables have no effect: ZOOKEEPER_SERVERS"]);
 });
+
+test.each(["ZOO_SERVERS", "ZOOKEEPER_SERVERS"])(
+  "%s gets a warning if it is not a list of servers",
+  (name) => {
+    for (
+      const text of [
+        "a:2888:3888，b:2888:3888",
+        "a:2888:3888|b:2888:3888",
+        "[::1]:1:2；[::2]:1:2",
+        "$LIST",
+        ",,",
+      ]
+    ) {
+      expect(filesOf({ [name]: text }).warnings).toEqual([expect.stringContaining(`${name} has no effect`)]);
+    }
+    for (const text of ["", "a:2888:3888", "a:2888:3888::1"]) {
+      expect(filesOf({ [name]: text }).warnings)
+        .toEqual([]);
+    }
+  },
+);
