@@ -17,6 +17,7 @@
  *
  * These functions are pure: `target_data.ts` finds the facts.
  */
+import { basename } from "node:path";
 import {
   decideEnsemble,
   decideTarget,
@@ -25,6 +26,8 @@ import {
   type TargetNames,
 } from "../kit/connect/target_rules.ts";
 import { wrongUsage } from "../kit/errors.ts";
+import { ensembleDirInCwd } from "../kit/local_ensemble.ts";
+import { quoteForShell } from "../kit/text/shell_word.ts";
 
 export const singleDataDir = "zoon-data";
 
@@ -62,13 +65,24 @@ export interface TargetData {
 /** For a command that opens no session, and has no `--data-dir`. */
 export async function decideData(facts: DataFacts): Promise<Decision<{ readonly path: string }>> {
   const { server, dataDir } = facts.variables;
-  if (dataDir === undefined && facts.exists(singleDataDir)) return { path: singleDataDir, notices: [] };
+  if (dataDir === undefined && facts.exists(singleDataDir)) return await takeDataInCwd(singleDataDir, facts);
   const found = await decideEnsemble(facts);
   if ("refusal" in found) return found;
   const { ensemble, notices } = found;
+  if (dataDir === undefined && ensemble === ensembleDirInCwd) return await takeDataInCwd(ensemble, facts);
   if (ensemble !== undefined) return { path: ensemble, notices };
   if (server === undefined) return { path: facts.installedZooCfg ?? singleDataDir, notices };
   return { ...await findSingleData(server, facts), notices };
+}
+
+/** The data in the current directory may be old. Says so if an ensemble with other data is running. */
+async function takeDataInCwd(path: string, facts: DataFacts): Promise<Decision<{ readonly path: string }>> {
+  const near = await facts.readEnsemble(ensembleDirInCwd);
+  const running = near?.isRunning ? near : await facts.findDefaultEnsemble();
+  if (typeof running !== "object" || running.dataDir === path) return { path, notices: [] };
+  const notice = `reading ./${basename(path)}. ` +
+    `For the data of the running ensemble, add --data-dir ${quoteForShell(running.dataDir)}`;
+  return { path, notices: [notice] };
 }
 
 /** For a command that combines the data with a session. */

@@ -258,3 +258,18 @@ test("a session goes to the named servers, and a directory's ensemble is not rep
   });
   expect(Object.keys(counts).sort()).toEqual(["named", "near", "refused", "usual", "with a notice"]);
 });
+
+test("data in the current directory gets a notice exactly if an ensemble with other data is running", async () => {
+  const counts = await tryAll(async (choose) => {
+    const { facts, owns } = makeFacts(choose);
+    const path = [singleDataDir, ensembleDirInCwd].find(facts.exists);
+    if (path === undefined || facts.variables.dataDir !== undefined) return "elsewhere";
+    const decision = await decideData(facts);
+    const running = [ensembleDirInCwd, "default"].find((each) => owns(each, serversByEnsemble[each])) ?? path;
+    if (running === path) return decision.notices.length === 0 ? "quiet" : "broken: a notice";
+    return mentions(decision, path) && mentions(decision, `--data-dir ${running}`)
+      ? "told"
+      : "broken: no notice";
+  });
+  expect(Object.keys(counts).sort()).toEqual(["elsewhere", "quiet", "told"]);
+});
