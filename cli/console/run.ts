@@ -41,7 +41,8 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   // With a socket, this is the built-in console of these servers.
   if (flags.socket !== undefined) {
     watchParentPipe();
-    await dropForeignTls(hosts);
+    // The logins in the environment of `zoon server --console` are meant for that server.
+    await dropForeignTls(hosts, { keepsLogins: flags.words !== undefined });
   }
   const target = readConnectionString(hosts);
   const sites = await openSites(flags, {

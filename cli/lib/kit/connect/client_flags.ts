@@ -10,6 +10,9 @@ import { withTlsFlags } from "./tls_flags.ts";
 /** Environment variable with credentials. Unlike flags, it does not show in `ps`. */
 export const credentialsVariable = "ZOON_AUTH";
 
+/** Environment variable that names a JAAS file, for the flag `--jaas`. */
+export const jaasVariable = "ZOON_JAAS";
+
 /** Help of the flags `--auth`, `--auth-file` and `--jaas`. */
 export const authHelp = "digest:user:password, or sasl:user:password for SASL login; may be repeated";
 export const authFileHelp = "file of --auth credentials, one per line";

@@ -12,13 +12,11 @@ import {
 import { createKerberosInitiator } from "../../../../src/io/gssapi.ts";
 import { GssapiClient } from "../../../../src/protocol/sasl/gssapi.ts";
 import { readApacheClientSettings } from "./apache_client_settings.ts";
+import { jaasVariable } from "./client_flags.ts";
 import { CliError, wrongUsage } from "../errors.ts";
 import { getBuiltInProperty } from "../java_properties.ts";
 import { writeErr } from "../output.ts";
 import { readNamedFile, readNamedText } from "../files/read_named_file.ts";
-
-/** Environment variable that names a JAAS file, for the flag `--jaas`. */
-const jaasVariable = "ZOON_JAAS";
 
 /**
  * @param file Value of `--jaas`. Without it the environment may name a JAAS file, or have settings of
