@@ -25,6 +25,7 @@ export interface Method {
   readonly source: "list" | "against" | "files";
   /** The value of `--fail-if-slower`. */
   readonly slowerMax?: number;
+  readonly hasRoundsFlag?: boolean;
 }
 
 /** How many rounds each variant runs. */
@@ -94,7 +95,12 @@ export interface Comparison {
   readonly verdict: Verdict;
 }
 
-export const warmUpAdvice = "Measure again when the servers are warm, or with a longer --warmup.";
+/** Servers that the bench starts are cold again in its next run. */
+export function adviseOnWarmUp(sides: readonly Side[]): string {
+  return sides.some(({ parameters }) => parameters.ensemble !== undefined)
+    ? "Measure again with a longer --warmup."
+    : "Measure again when the servers are warm, or with a longer --warmup.";
+}
 
 /** A confidence interval is not printed if its bounds differ by more than this factor. */
 const usefulRangeMax = 100;
@@ -204,7 +210,7 @@ function comparePair(
   const shown = chooseHeadlineEstimate(selectDecisiveEstimates(estimates));
   const requests = pluralizeOperations(shown.operation === "all" ? names : [shown.operation]);
   const describe = isDifferent(shown) ? describeDifference : describeTie;
-  const text = describe(shown, sides.map(({ name }) => name), requests);
+  const text = describe(shown, sides.map(({ name }) => name), requests, adviseOnWarmUp(sides));
   const slower = toSlowdown(shown.ratio, shown.figure);
   return { comparison, verdict: { ...shown, isDifferent: isDifferent(shown), slower, text, estimates } };
 }
@@ -254,7 +260,12 @@ function describeDifference(
   }[figure];
 }
 
-function describeTie(estimate: FigureEstimate, [a, b]: string[], requests: string): string {
+function describeTie(
+  estimate: FigureEstimate,
+  [a, b]: string[],
+  requests: string,
+  warmUpAdvice: string,
+): string {
   const { low, high, figure, trend } = estimate;
   if (hasTrend(estimate)) {
     const [cold, other] = (trend.slope > 0) === isDurationFigure(figure) ? [a, b] : [b, a];

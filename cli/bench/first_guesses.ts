@@ -1,15 +1,32 @@
 /** Recognizes common mistakes in the arguments of `zoon bench`, and suggests the correct command line. */
 import { Command, type ErrorOptions } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
+import { parseDuration } from "../lib/kit/flags.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
+import { votersMax } from "../lib/servers/ensemble_limits.ts";
 import { listFlags } from "./flags.ts";
+import { parseMix } from "./load/operations.ts";
 import { joinWords } from "./report/names.ts";
 
 const printers = ["--json", "--csv", "--markdown"];
 const flagsWithCommas = [...listFlags, "--mix", "--goal", "--fault"];
 
 const isReport = (word = "") => /^[^:]*\.json$/i.test(word);
+
+/** @returns The flag and the value that a word probably stands for; undefined if the word may be a host. */
+function guessFlag(word: string, hasServer: boolean): [flag: string, value: string] | undefined {
+  // A port such as 2181.
+  if (/^\d{1,2}18\d$/.test(word)) return ["--server", `localhost:${word}`];
+  if (/^\d+k?(?:,\d+k?)*$/.test(word)) {
+    const isSize = !hasServer && word.split(",").every((count) => Number(count) <= votersMax);
+    return [isSize ? "--servers" : /^\d{4,}$|^\d+k$/.test(word) ? "--ops" : "--connections", word];
+  }
+  if (parseDuration(word, "s") !== null) return ["--duration", word];
+  if (word.includes("<")) return ["--goal", word];
+  const mix = word.toLowerCase().replace(/\b(?:writes?|put)\b/, "set").replace(/\breads?\b/, "get");
+  return typeof parseMix(mix) === "string" ? undefined : ["--mix", mix];
+}
 
 /** `zoon bench` or one of its subcommands, with hints for common argument mistakes. */
 export class CommandWithHints extends Command {
@@ -64,6 +81,18 @@ export class CommandWithHints extends Command {
       const compare = `${bench} compare ${quoteForShell(saved)} ${quoteForShell(more[0] ?? "after.json")}`;
       if (more.length > 0) return `saved runs are compared with: ${compare}`;
       return `${saved} is a saved run, not a server. Save a second one, and compare them: ${bench} --json > after.json && ${compare}`;
+    }
+    const guesses = excess.map((word) => guessFlag(word, server !== undefined));
+    if (guesses.some((guess) => guess !== undefined)) {
+      const isUsable = (flag?: string) =>
+        this.options.some(({ long }) => long === flag) && !words.includes(flag!);
+      if (!guesses.every((guess) => isUsable(guess?.[0]))) return undefined;
+      const takesValue = (word: string) =>
+        this.options.some(({ short, long, required }) => required && [short ?? long, long].includes(word));
+      const corrected = words.flatMap((word, at) =>
+        takesValue(words[at - 1]) ? word : guesses[excess.indexOf(word)] ?? word
+      );
+      return `each value needs its flag. Use: ${line(corrected)}`;
     }
     // Leave a misspelt command to the general "unknown command" message.
     if (excess.length !== 1 || findClosestWord(excess[0], commands) !== null) return undefined;

@@ -108,6 +108,7 @@ export function readQuestion(flags: BenchFlags): Question {
     figure,
     source: against === undefined ? "list" : "against",
     slowerMax: flags.failIfSlower,
+    hasRoundsFlag: flags.rounds !== undefined,
     rounds: chooseRounds(flags, variants, figure),
     remarks: [
       ...lists.flatMap(({ flag, labels }) => warnIfThousandsSeparator(flag, labels, vary?.key)),

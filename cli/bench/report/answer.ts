@@ -1,6 +1,7 @@
 /** Words the conclusion of a run, and decides whether the run passes. */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import {
+  adviseOnWarmUp,
   isSlowerBy,
   isSpeedingUp,
   isTooCloseToLimit,
@@ -8,7 +9,6 @@ import {
   readFigure,
   type Side,
   type Verdict,
-  warmUpAdvice,
 } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
 import { hasTrend } from "../estimates.ts";
@@ -137,7 +137,9 @@ function describeCaveats(sides: readonly Side[], verdicts: Verdicts, method: Met
   const cold = sides.filter((side) => isSpeedingUp(side, method.figure)).map(({ name }) => name);
   if (cold.length > 0) {
     const subject = cold.length === sides.length ? "The servers" : joinWords(cold);
-    doubts.push(`${subject} kept getting faster during the run, as cold servers do. ${warmUpAdvice}`);
+    doubts.push(
+      `${subject} kept getting faster during the run, as cold servers do. ${adviseOnWarmUp(sides)}`,
+    );
   }
   // With `--fail-if-slower`, the final PASS or FAIL line already takes noise into account.
   if (method.slowerMax !== undefined) return doubts;
@@ -204,7 +206,7 @@ function judgeSlowdown(
     if (isSlower !== null) return [isSlower ? ["fail", `${bIs} ${limit}`] : ["pass", `${bIs} not ${limit}`]];
     const near = `It is within ${formatPercent(verdict.allowance)} of that limit`;
     const remedy = hasTrend(verdict)
-      ? warmUpAdvice
+      ? adviseOnWarmUp(sides)
       : isTooCloseToLimit(verdict, slowerMax)
       ? `${near}, and longer runs cannot resolve such a small difference: choose another limit.`
       : suggestRemedy(sides, method);

@@ -48,8 +48,8 @@ export function suggestLongerRun(sides: readonly Side[], method: Method): string
   const flags = formatRounds(count, first, method);
   if (maxOf(warmUpsMs) <= 1000 * Math.ceil(neededMs / 1000)) return `Measure longer, with ${flags}.`;
   return canDivideDuration(first, method)
-    ? `Measure longer, with --duration ${formatWholeSeconds(3 * results.length * durationMs!)}. ` +
-      "Leave out --rounds, which repeats the whole warm-up."
+    ? `Measure longer, with --duration ${formatWholeSeconds(3 * results.length * durationMs!)}.` +
+      (method.hasRoundsFlag ? " Leave out --rounds, which repeats the whole warm-up." : "")
     : `Measure longer, with ${flags} --warmup ${formatWholeSeconds(neededMs)}.`;
 }
 

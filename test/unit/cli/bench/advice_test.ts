@@ -90,6 +90,11 @@ describe("the advice against noise", () => {
     );
   });
 
+  test("does not name --rounds if the run had no such flag", async () => {
+    const { out } = await run("--keys 1,2 --warmup 30s --duration 2s", { fsyncMs: 1, model: noisy });
+    expect(out).toMatch(/Measure longer, with --duration \d+s\.$/m);
+  });
+
   test("is to leave out --rounds if that repeats a long warm-up", async () => {
     const { out } = await run("--keys 1,2 --warmup 30s --rounds 5 --duration 1s", {
       fsyncMs: 1,

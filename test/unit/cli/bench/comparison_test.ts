@@ -257,6 +257,17 @@ describe("--fail-if-slower 10%", () => {
     expect(details[0][0].text).toStartWith("B kept getting faster during the run");
   });
 
+  test("advises to wait for warm servers only if they outlive the run", () => {
+    const rounds = [roundsOf(100, 100, 100, 100, 100), roundsOf(10, 20, 30, 40, 50)];
+    const load = { ...sets, ensemble: { servers: 3, set: [] } };
+    const temporary = JSON.stringify(
+      present(sidesOf(rounds, load), { ...methodOf(load, true), slowerMax: 0.1 }),
+    );
+    expect(temporary).toContain("Measure again with a longer --warmup.");
+    expect(temporary).not.toContain("servers are warm");
+    expect(JSON.stringify(judged(rounds[0], rounds[1]))).toContain("servers are warm");
+  });
+
   test("gives no verdict while a side gains on the other, whichever it is", () => {
     const [warm, cold] = [roundsOf(100, 100, 100, 100, 100), roundsOf(60, 62, 64, 65, 67)];
     for (

@@ -235,6 +235,14 @@ describe("zoon bench", () => {
     ["compare a.json b.json --markdown out.md", "zoon bench compare a.json b.json --markdown > out.md"],
     ["--against before.json", "zoon bench compare before.json after.json"],
     ["a.json b.json", "zoon bench compare a.json b.json"],
+    ["write", "zoon bench --mix set"],
+    ["3", "zoon bench --servers 3"],
+    ["10s", "zoon bench --duration 10s"],
+    ["--rounds 3 3 Read=4,write=1", "zoon bench --rounds 3 --servers 3 --mix get=4,set=1"],
+    ["-s a:1 3", "zoon bench -s a:1 --connections 3"],
+    ["10000", "zoon bench --ops 10000"],
+    ["2181", "zoon bench --server localhost:2181"],
+    ["check write", 'check does not take "write"'],
     ["compar", "its commands are check, compare"],
   ])("answers the guess %s with what works", async (words, hint) => {
     const { err, exitCode } = await bench(...words.split(" "));
