@@ -60,12 +60,19 @@ class EnsembleCommandLine extends Command {
       ];
       this.error(`error: there is no restart command; use stop and start: ${stop} && ${start}`);
     }
+    if (/^(?:up|run|create|new|init|launch|serve)$/.test(word)) {
+      const rest = args.toSpliced(args.indexOf(word), 1).map(quoteForShell);
+      const line = [getProgramName(), "ensemble", ...rest].join(" ");
+      this.error(`error: there is no ${word} command; to start an ensemble, run: ${line}`);
+    }
     const unknown = parsed.operands.find((each) => !/^[0-9]/.test(each));
     if (unknown !== undefined && !names.includes(unknown)) {
       const near = findClosestWord(unknown, names);
-      const hint = near === null
+      const hint = near !== null
+        ? `Did you mean ${near}?`
+        : /[./]/.test(unknown) || unknown === "zoon" || Bun.which(unknown) !== null
         ? "To run a program against an ensemble, put -- before it"
-        : `Did you mean ${near}?`;
+        : `Its commands are ${names.join(", ")}`;
       this.error(`error: unknown command '${unknown}'\n(${hint})`);
     }
     return parsed;

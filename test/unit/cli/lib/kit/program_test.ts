@@ -132,6 +132,17 @@ describe("zoon", () => {
     }
   });
 
+  test.each([
+    ["up", /run: .* ensemble\n/],
+    ["up 5 --tls", /run: .* ensemble 5 --tls\n/],
+    ["run -- ./test.sh", /run: .* ensemble -- .\/test.sh\n/],
+    ["teardown", /Its commands are status, .*down/],
+    ["./test.sh", /put -- before it/],
+    ["printenv", /put -- before it/],
+  ])("answers the guess ensemble %s with what works", async (words, advice) => {
+    expect((await run(commands(), ["ensemble", ...words.split(" ")])).err).toMatch(advice);
+  });
+
   test("suggests the nearest flag for an unknown one", async () => {
     const { err, exitCode } = await run(commands(), ["server", "--client-prt", "1"]);
     expect(err).toContain("(Did you mean --client-port?)");
