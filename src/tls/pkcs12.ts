@@ -1,6 +1,6 @@
 /** PKCS12 stores, as OpenSSL and keytool write them (RFC 7292; PBES2 is in RFC 8018). */
 import { concatBytes } from "../base/bytes.ts";
-import { DerError, type DerValue, readDer, Tag } from "./der.ts";
+import { type DerValue, readDer, Tag } from "./der.ts";
 import { buildCertificateChain } from "./chain.ts";
 import { toPem } from "./pem.ts";
 import { decryptRc2 } from "./rc2.ts";
@@ -128,20 +128,29 @@ function checkMac(mac: DerValue, content: Uint8Array, password: string, function
 
 function readBags(info: DerValue, password: string, functions: StoreCrypto): Bag[] {
   const [id, content] = info.children;
-  const isEncrypted = id.objectId === ids.encryptedData;
-  return readDer(isEncrypted ? decryptContent(content, password, functions) : readContent(info)).children.map(
-    (bag) => {
-      const [kind, value, attributes] = bag.children;
-      const attribute = (name: string) =>
-        attributes?.children.find((each) => each.children[0].objectId === name);
-      return {
-        kind: kind.objectId,
-        value: value.children[0],
-        localKeyId: attribute(ids.localKeyId)?.bytes.join(" ") ?? "",
-        isTrusted: attribute(ids.trustedKeyUsage) !== undefined,
-      };
-    },
-  );
+  if (id.objectId !== ids.encryptedData) return parseBags(readContent(info));
+  try {
+    return parseBags(decryptContent(content, password, functions));
+  } catch (error) {
+    // One wrong password in 256 gives valid padding, and fails only when the result is parsed.
+    throw error instanceof StoreError
+      ? error
+      : new StoreError("the password is wrong, or the file is damaged");
+  }
+}
+
+function parseBags(bytes: Uint8Array): Bag[] {
+  return readDer(bytes).as(Tag.sequence, "the bags").children.map((bag) => {
+    const [kind, value, attributes] = bag.children;
+    const attribute = (name: string) =>
+      attributes?.children.find((each) => each.children[0].objectId === name);
+    return {
+      kind: kind.objectId,
+      value: value.children[0],
+      localKeyId: attribute(ids.localKeyId)?.bytes.join(" ") ?? "",
+      isTrusted: attribute(ids.trustedKeyUsage) !== undefined,
+    };
+  });
 }
 
 function readCertificate(bag: DerValue): Uint8Array {
@@ -152,21 +161,16 @@ function decryptContent(content: DerValue, password: string, functions: StoreCry
   const [, encrypted] = content.children[0].children;
   const [, algorithm, octets] = encrypted.children;
   const [id, parameters] = algorithm.children;
-  try {
-    if (id.objectId === ids.pbes2) return decryptPbes2(parameters, octets.content, password, functions);
-    const { name, keyBytes } = oldCiphers[id.objectId] ?? {};
-    if (name !== undefined) {
-      const [salt, count] = parameters.children;
-      const common = { hash: "sha1", password, salt: salt.content, iterations: readIterationCount(count) };
-      const key = deriveKey({ ...common, purpose: 1, length: keyBytes }, functions);
-      const iv = deriveKey({ ...common, purpose: 2, length: 8 }, functions);
-      return name === "rc2"
-        ? decryptRc2(key, iv, octets.content)
-        : functions.decrypt(name, key, iv, octets.content);
-    }
-  } catch (error) {
-    if (error instanceof StoreError || error instanceof DerError) throw error;
-    throw new StoreError("the password is wrong, or the file is damaged");
+  if (id.objectId === ids.pbes2) return decryptPbes2(parameters, octets.content, password, functions);
+  const { name, keyBytes } = oldCiphers[id.objectId] ?? {};
+  if (name !== undefined) {
+    const [salt, count] = parameters.children;
+    const common = { hash: "sha1", password, salt: salt.content, iterations: readIterationCount(count) };
+    const key = deriveKey({ ...common, purpose: 1, length: keyBytes }, functions);
+    const iv = deriveKey({ ...common, purpose: 2, length: 8 }, functions);
+    return name === "rc2"
+      ? decryptRc2(key, iv, octets.content)
+      : functions.decrypt(name, key, iv, octets.content);
   }
   throw new StoreError(
     `the certificates are encrypted with an unknown algorithm, ${id.objectId}: convert the store with ` +

@@ -71,6 +71,13 @@ describe("a store that cannot be read", () => {
     }
   });
 
+  test("says so without a MAC, too, where some wrong passwords give valid padding", () => {
+    const file = bytesOf("no_mac.p12");
+    expect(problem(file)).toBe("");
+    const problems = new Set(Array.from({ length: 600 }, (_, password) => problem(file, `${password}`)));
+    expect([...problems]).toEqual(["the password is wrong, or the file is damaged"]);
+  });
+
   test("is named if its format is none", () => {
     expect(problem(new TextEncoder().encode("hello"))).toContain("not PEM, PKCS12 or JKS");
     expect(problem(new Uint8Array())).toContain("not PEM, PKCS12 or JKS");
