@@ -3,6 +3,9 @@ import { describeTlsError } from "../tls/library_error.ts";
 /** Begins the message for a host that neither accepts nor refuses a connection. */
 export const doesNotAnswer = "does not answer";
 
+const untrusted = "its certificate is signed by an authority that is not trusted";
+const refusesCertificate = "does not accept this client's certificate, or needs one";
+
 /** The message for each network or TLS error code. */
 const problems: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused, nothing listens there",
@@ -17,22 +20,39 @@ const problems: Readonly<Record<string, string>> = {
     "reset the connection: it has too many connections (see its log), or this is not its client port",
   ERR_SSL_WRONG_VERSION_NUMBER: "does not speak TLS at this port",
   CERT_HAS_EXPIRED: "its certificate has expired",
-  DEPTH_ZERO_SELF_SIGNED_CERT: "its certificate is signed by an authority that is not trusted",
-  SELF_SIGNED_CERT_IN_CHAIN: "its certificate is signed by an authority that is not trusted",
-  UNABLE_TO_GET_ISSUER_CERT: "its certificate is signed by an authority that is not trusted",
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: "its certificate is signed by an authority that is not trusted",
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: "its certificate is signed by an authority that is not trusted",
+  DEPTH_ZERO_SELF_SIGNED_CERT: untrusted,
+  SELF_SIGNED_CERT_IN_CHAIN: untrusted,
+  UNABLE_TO_GET_ISSUER_CERT: untrusted,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrusted,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrusted,
 };
 
 /** @returns Why a server could not be reached, as a short phrase to print after the server's name. */
 export function describeDialError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error instanceof AggregateError) return describeEachAddress(error, describeDialError);
-  // Node and Bun name the TLS alert in the message, Deno only in the error code.
-  if (/alert[ _](?:bad_certificate|certificate|handshake)/i.test(`${getErrorCode(error)} ${error.message}`)) {
-    return "does not accept this client's certificate, or needs one";
-  }
+  if (isCertificateAlert(error)) return refusesCertificate;
   return problems[getErrorCode(error)] ?? describeTlsError(error);
+}
+
+/**
+ * Says why a server may have ended a connection before the session began. With TLS 1.3, a client learns only
+ * then that its certificate was refused, and not always by an alert.
+ */
+export function explainEarlyClose(error: Error | null, usesTls: boolean): string {
+  const usual =
+    "it has no quorum, its disk is full, or it is behind the last zxid that this session has seen";
+  if (!usesTls) return usual;
+  if (error !== null && isCertificateAlert(error)) return `it ${refusesCertificate}`;
+  const rejected = "it may have rejected this client's certificate; see its log";
+  return error === null ? `${rejected}. Otherwise ${usual}` : rejected;
+}
+
+/** Each runtime spells the alert in its own way, in the message or only in the code. */
+function isCertificateAlert(error: Error): boolean {
+  return /alert[ _:]+(?:bad.?certificate|certificate|unknown.?ca|handshake)/i.test(
+    `${getErrorCode(error)} ${error.message}`,
+  );
 }
 
 /** @returns One description if all addresses of a host failed alike; otherwise one per address. */

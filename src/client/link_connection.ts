@@ -10,7 +10,9 @@ import {
 } from "../protocol/connect.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { noSession } from "../protocol/session_id.ts";
+import { describeTlsError } from "../tls/library_error.ts";
 import { formatServer } from "./connection_string.ts";
+import { explainEarlyClose } from "./dial_problem.ts";
 import { SaslLogin, type SaslLoginHost } from "./sasl_login.ts";
 import type { SessionLink } from "./session_link.ts";
 import type { Attempt } from "./session_machine.ts";
@@ -71,10 +73,10 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
   }
 
   /** Dialling has failed, the connection has ended, or the server broke the protocol. */
-  end(reason: string): void {
+  end(reason: string, cause?: string): void {
     if (this.#dropped) return;
     this.#owner.hangUp(this.#attempt);
-    this.#owner.drive((machine, nowMs) => machine.onConnectionClosed(reason, nowMs, this.#attempt));
+    this.#owner.drive((machine, nowMs) => machine.onConnectionClosed(reason, nowMs, this.#attempt, cause));
   }
 
   drop(): void {
@@ -144,7 +146,8 @@ export class LinkConnection implements SocketEvents, SaslLoginHost {
   }
 
   onClose(error: Error | null): void {
-    this.end(error === null ? "the server closed it" : error.message);
+    const cause = this.#hasConnectResponse ? undefined : explainEarlyClose(error, this.#owner.usesTls);
+    this.end(error === null ? "the server closed it" : describeTlsError(error), cause);
   }
 
   // Callbacks of the frame splitter.

@@ -180,6 +180,10 @@ export class SessionLink implements SessionEffects {
     this.environment.clock.endOfTurn(this.#onEndOfTurn);
   }
 
+  get usesTls(): boolean {
+    return Boolean(this.#options.tls);
+  }
+
   // The following methods are the effects that the session machine calls.
 
   dial(server: ServerAddress, timeoutMs: number, attempt: Attempt): void {

@@ -109,9 +109,7 @@ const unfinished = {
 /** Error texts for a connection that closed early, keyed by the step its attempt had reached. */
 const cutOff: Readonly<Record<Attempt["step"], (reason: string) => string>> = {
   dialing: (reason) => `: ${reason}`,
-  handshaking: (reason) =>
-    ` ended the connection during the session handshake (${reason}): ` +
-    "it has no quorum, its disk is full, or it is behind the last zxid that this session has seen",
+  handshaking: (reason) => ` ended the connection during the session handshake (${reason})`,
   loggingIn: (reason) => ` ended the connection during the login: ${reason}`,
 };
 
@@ -359,10 +357,14 @@ export class SessionMachine {
   /**
    * Dialling failed, the connection ended, or the host dropped it because the server broke the protocol. Not
    * called after `hangUp`.
+   *
+   * @param cause What may have led to `reason`.
    */
-  onConnectionClosed(reason: string, nowMs: number, attempt: Attempt): void {
+  onConnectionClosed(reason: string, nowMs: number, attempt: Attempt, cause?: string): void {
     if (!this.#attempts.includes(attempt)) return;
-    if (this.#phase === "searching") return this.#attemptFailed(attempt, cutOff[attempt.step](reason), nowMs);
+    if (this.#phase === "searching") {
+      return this.#attemptFailed(attempt, cutOff[attempt.step](reason) + (cause ? `: ${cause}` : ""), nowMs);
+    }
     if (this.#phase === "established") {
       return this.#onConnectionLost(
         `the connection to ${formatCandidate(attempt)} was lost: ${reason}`,

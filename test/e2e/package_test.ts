@@ -5,7 +5,9 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { packForNpm } from "../../packaging/release/build.ts";
 import { runProcessSync } from "../kit/process.ts";
 import { reserve } from "../kit/reserve.ts";
+import { startServer } from "../kit/server.ts";
 import { makeTempDir } from "../kit/temporary.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { type TestServer, testServer } from "./shell_harness.ts";
 
@@ -95,6 +97,44 @@ test.each(["node", "bun", "deno run -A"])("the client runs on %s", (line) => {
   const [runtime, ...flags] = command;
   expect(run(runtime, ...flags, name)).toBe("true\nhello true\n");
 });
+
+/** Prints for each key the first failure of its connection. "113" decrypts the key to valid padding. */
+const tlsProgram = (address: string) => `
+import { readFileSync } from "node:fs";
+import { connect } from "zoon";
+const read = (name) => name && readFileSync(${JSON.stringify(locateStore("/"))} + name, "utf8");
+for (const [name, passphrase] of [[], ["foreign.pem"], ["encrypted.pem", "113"], ["encrypted.pem", "changeit"], ["old_encrypted.pem", "changeit"]]) {
+  const tls = { ca: read("ca.pem"), cert: read(name), key: read(name), passphrase };
+  console.log(await new Promise((done) =>
+    connect("${address}", { tls, sessionTimeoutMs: 600000, onAttemptFailed: ({ reason }) => done(reason) })
+      .then(() => done("connected"))
+  ));
+}
+process.exit();
+`;
+
+test.each(["node", "bun", "deno run -A"])(
+  "the client names a refused certificate and a wrong password on %s",
+  async (line) => {
+    const secure = await startServer({
+      cfg: {
+        "client.portUnification": "true",
+        "ssl.keyStore.location": locateStore("plain.pem"),
+        "ssl.trustStore.location": locateStore("ca.pem"),
+      },
+    });
+    writeFileSync(join(project, "tls.mjs"), tlsProgram(secure.address));
+    const [runtime, ...flags] = line.split(" ");
+    expect(run(runtime, ...flags, "tls.mjs").trim().split("\n")).toEqual([
+      expect.stringMatching(/\): it [a-z ]+ this client's certificate/),
+      expect.stringContaining("): it may have rejected this client's certificate"),
+      expect.stringContaining("the password of its key is wrong"),
+      "connected",
+      "connected",
+    ]);
+    await secure.kill();
+  },
+);
 
 test("the client runs without process.getBuiltinModule, as on Node 21 and 22.0 to 22.2", () => {
   writeFileSync(join(project, "older.cjs"), "delete process.getBuiltinModule;");

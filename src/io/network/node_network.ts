@@ -7,6 +7,7 @@ import { isSameBytes } from "../../base/bytes.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import { parsePemBlocks, tidyPem } from "../../tls/pem.ts";
 import { SystemClock } from "../system_clock.ts";
+import { openPrivateKey } from "../tls/private_key.ts";
 import { resolveSrv } from "./srv_records.ts";
 
 /** Loaded on first use, as loading it slows the start of a short command. */
@@ -92,7 +93,7 @@ export function connectSecurely(
     ...makeDialOptions(host, port),
     ...identity,
     cert: tidyPemIfString(cert),
-    key: tidyPemIfString(key),
+    key: prepareKey(key, identity.passphrase),
     // SNI does not allow an IP address. Without a name, Node checks the certificate against the address.
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
     ...(ca === undefined ? {} : { ca: anchors }),
@@ -104,6 +105,13 @@ export function connectSecurely(
     else socket.destroy(problem);
   });
   return socket.setNoDelay(true);
+}
+
+/** Decrypts a key: node:tls may blame the key for a wrong password, and Deno's ignores an encrypted one. */
+function prepareKey(key: string | undefined, passphrase = ""): string | undefined {
+  const block = parsePemBlocks(String(key)).find(({ text }) => text.includes("ENCRYPTED"));
+  if (block === undefined) return tidyPemIfString(key);
+  return String(openPrivateKey(block.text, passphrase).export({ type: "pkcs8", format: "pem" }));
 }
 
 /** Tidies a PEM string. Other values pass through, since JavaScript callers may pass a file's bytes. */

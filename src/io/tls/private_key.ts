@@ -1,5 +1,5 @@
 import type { KeyObject } from "node:crypto";
-import { wrongKeyPassword } from "../../tls/library_error.ts";
+import { describeTlsError, wrongKeyPassword } from "../../tls/library_error.ts";
 
 /**
  * @param key As PEM.
@@ -10,7 +10,7 @@ export function openPrivateKey(key: string, passphrase: string | undefined): Key
     return process.getBuiltinModule("node:crypto").createPrivateKey({ key, passphrase });
   } catch (error) {
     // Only the padding shows a wrong password, and by chance it is valid for one password in 256.
-    if (key.includes("ENCRYPTED") && (error as { code?: string }).code === "ERR_OSSL_EVP_DECODE_ERROR") {
+    if (key.includes("ENCRYPTED") && describeTlsError(error) !== wrongKeyPassword) {
       throw new Error(`${wrongKeyPassword}. If the password is right, the key is damaged`);
     }
     throw error;
