@@ -77,8 +77,9 @@ const ensembleChecks: readonly EnsembleCheck[] = [
     }));
   },
   (servers) => {
-    const members = servers.find((server) => (server.members?.length ?? 0) > 0)?.members ?? [];
-    return checkMembers(members, servers[0]?.server ?? "");
+    const { members = [], conf } = servers.find((server) => (server.members?.length ?? 0) > 0) ?? {};
+    const groups = [...conf ?? []].filter(([key]) => key.startsWith("group.")).map((pair) => pair.join("="));
+    return checkMembers([...members, ...groups], servers[0]?.server ?? "");
   },
   (servers) => {
     const leaders = servers.filter((server) => server.figures?.get("server_state") === "leader");
@@ -94,14 +95,16 @@ const ensembleChecks: readonly EnsembleCheck[] = [
 ];
 
 /**
- * Checks the list of an ensemble's servers: `server.N=host:port:port…` lines.
+ * Checks the list of an ensemble's servers: `server.N=host:port:port…` lines, and any groups and weights.
  *
  * @param where What the findings are about.
  */
 export function checkMembers(members: readonly string[], where: string): Finding[] {
-  const voters = members.filter((line) => !/:observer\b/.test(line));
+  const voters = members.filter((line) => line.startsWith("server.") && !/:observer\b/.test(line));
   const findings: Finding[] = [];
-  if (voters.length > 0 && voters.length % 2 === 0) {
+  // With groups, the number of voters does not tell how many may fail.
+  const hasGroups = members.some((line) => line.startsWith("group."));
+  if (!hasGroups && voters.length > 0 && voters.length % 2 === 0) {
     findings.push({
       severity: "warning",
       where,

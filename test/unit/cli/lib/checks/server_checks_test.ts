@@ -274,3 +274,10 @@ test("an even number of voters and voters on one machine are reported; observers
     "2 voters are on a: if it fails, the quorum may be lost",
   ]);
 });
+
+test("groups and weights are no servers, and an even number of voters in groups is no fault", () => {
+  const groups = ["group.1=1:2", "group.2=3", "weight.1=1", "weight.2=1", "weight.3=1"];
+  expect(checkMembers([...members, ...groups], "zoo.cfg")).toEqual([]);
+  const conf = new Map([["group.1", "1:2:3:4"], ["weight.1", "2"]]);
+  expect(seen(well(1, { members: [...members, "server.4=d:1:2;3"], conf }))).toEqual([]);
+});
