@@ -38,6 +38,11 @@ export class LocaleDigests {
     }
   }
 
+  /** True if a path is not ASCII. */
+  get dependsOnCharset(): boolean {
+    return this.#offsets.some((offset) => offset !== 0n);
+  }
+
   /** @param digest The digest for UTF-8. @returns True if `expected` is the digest for some charset. */
   matches(digest: bigint, expected: bigint): boolean {
     return digest === expected || this.#offsets.includes(expected - digest);

@@ -247,9 +247,10 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "every digest mismatch at a start is damage",
-    file: "src/storage/recovery/txn_replay.ts",
-    from: " || !this.#mayLackTxns",
-    to: "",
+    file: "src/storage/recovery/recovery.ts",
+    from: "  if (problem !== null) report(options, problem);",
+    to:
+      '  if (problem ?? tree.digestAudit.contradiction) report(options, problem ?? new RecoveryError("digest"));',
     noticedBy: ["wrong-digests-in-all-logs"],
   },
   {

@@ -11,7 +11,6 @@ import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { isExplainedByCharset } from "../../../src/storage/recovery/txn_replay.ts";
 import { findMisplacedData } from "../../lib/checks/data_checks.ts";
 import { checkConfig } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
@@ -22,6 +21,7 @@ import { loadData } from "../../lib/kit/files/load_data.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
+import { judgeCharset } from "./charset.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
 import { checkTreeFitsLimit } from "./tree_fit.ts";
 
@@ -49,7 +49,8 @@ async function planForServers(hosts: string, timeoutMs: number): Promise<Upgrade
   if (/^[./]/.test(hosts)) throw wrongUsage(`${hosts} does not exist`);
   const addresses = await deduplicateServers(readConnectionString(hosts).servers);
   const words = ["srvr", "conf", "mntr", "hash"] as const;
-  return planUpgrade(await Promise.all(addresses.map((each) => examineServer(each, timeoutMs, words))));
+  const servers = await Promise.all(addresses.map((each) => examineServer(each, timeoutMs, words)));
+  return planUpgrade(servers);
 }
 
 const logging = { logLevel: "info", logFormat: "text" } as const;
@@ -122,6 +123,9 @@ const charsetCause = "the charset in which Apache hashes paths explains that";
 const compareFirstAdvice =
   "txns may be missing from these files, so do not restart their server yet. Compare " +
   `the files with another member or a backup by zoon diff --stats: ${seeMismatchSteps}`;
+const charsetAdvice =
+  "A path is not ASCII, so the cause may also be the charset in which Apache hashes paths. " +
+  "That is so if zk_digest_mismatches_count in mntr is 0 on each Apache server, also after a write";
 
 /** @throws {DiskError} If the data cannot be read. */
 function planForData(config: ServerConfig, changes: UpgradePlan["changes"]): UpgradePlan {
@@ -145,8 +149,10 @@ function planForData(config: ServerConfig, changes: UpgradePlan["changes"]): Upg
   const obstacles: Finding[] = [];
   const data = loadData(config, {
     onMismatch({ seen, advice }, tree) {
-      if (isExplainedByCharset(tree)) warnOfMismatch({ seen, advice: `${charsetCause}; ${advice}` });
-      else obstacles.push({ severity: "error", where: dataDir, seen, advice: compareFirstAdvice });
+      const charset = judgeCharset(tree);
+      if (charset === "certain") return warnOfMismatch({ seen, advice: `${charsetCause}; ${advice}` });
+      const next = charset === "possible" ? `${compareFirstAdvice}. ${charsetAdvice}` : compareFirstAdvice;
+      obstacles.push({ severity: "error", where: dataDir, seen, advice: next });
     },
   });
   if ("problem" in data) {

@@ -11,8 +11,8 @@ import { LogReader } from "../log/log_reader.ts";
 import { isUnusable, loadSnapshot, looksComplete } from "../snapshots/snapshot_reader.ts";
 import { UnusableSnapshots } from "../snapshots/unusable_snapshots.ts";
 import { readNow } from "../disk_work.ts";
+import { compareWithLastTxn } from "./compare_digest.ts";
 import { findPendingLog } from "./pending_log.ts";
-import { TxnReplay } from "./txn_replay.ts";
 
 /** What {@link recover} needs. */
 export interface RecoveryOptions extends DataFiles {
@@ -57,6 +57,8 @@ const snapshotsTriedMax = 100;
  * (FileTxnSnapLog.restore, ZooKeeperServer.loadData). Nothing is written, so this also works on the directory
  * of a running server.
  *
+ * A digest mismatch is no damage: the digest in a txn is the leader's, and the leader may have been wrong.
+ *
  * A log that has lost its end looks like a shorter log, so this function does not notice that loss.
  * `inspect.ts` finds it by comparing the last txn with what other files name.
  *
@@ -71,10 +73,8 @@ export function recover(options: RecoveryOptions): void {
   const snapshot = loadNewestSnapshot(options, unusable);
   if (snapshot === null) startWithoutSnapshot(options);
   options.onSnapshot?.(snapshot);
-  const txns = new TxnReplay(options, tree);
-  replay(options, txns, snapshot !== null, unusable);
-  const problem = (snapshot && unusable.findProblemAfterReplay(snapshot.zxid, tree.digestAudit.agreedZxid)) ??
-    txns.findDamage();
+  replay(options, unusable);
+  const problem = snapshot && unusable.findProblemAfterReplay(snapshot.zxid, tree.digestAudit.agreedZxid);
   if (problem !== null) report(options, problem);
 }
 
@@ -156,30 +156,25 @@ function startWithoutSnapshot(options: RecoveryOptions): void {
   );
 }
 
-function replay(
-  options: RecoveryOptions,
-  txns: TxnReplay,
-  hasSnapshot: boolean,
-  unusable: UnusableSnapshots,
-): void {
+function replay(options: RecoveryOptions, unusable: UnusableSnapshots): void {
   const { disk, dirs, tree, logger, fieldBytesMax, untilZxid = Infinity } = options;
   using reader = new LogReader({
     disk,
     directory: dirs.logs,
     fromZxid: tree.lastProcessedZxid + 1,
-    // The first log after a snapshot may be missing. (Apache does not notice that.)
-    gapless: hasSnapshot,
+    // The first log may be missing. (Apache does not notice that.)
+    gapless: true,
     pendingLog: readNow(disk, findPendingLog(dirs)),
     logger,
     entryBytesMax: fieldBytesMax,
     hadZxid: options.hadZxid,
     onDamage: options.onDamage,
-    onTxnBefore: txns.onTxnBefore,
+    onTxnBefore: (txn) => compareWithLastTxn(tree, txn),
   });
   try {
     while (reader.next() && reader.zxid <= untilZxid) {
       try {
-        txns.apply(reader);
+        tree.apply(reader.bytes, reader.start, reader.end, null, null);
       } catch (error) {
         if (!(error instanceof JuteError) && !(error instanceof UnknownTxnError)) throw error;
         throw new CorruptLogError(

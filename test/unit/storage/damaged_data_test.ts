@@ -10,7 +10,6 @@ import { compareHistories } from "../../../src/consensus/history.ts";
 import { formatEpochFile } from "../../../src/storage/recovery/epoch_files.ts";
 import { computeFingerprint, readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
 import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
-import { RecoveryError } from "../../../src/storage/errors.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { load } from "../../kit/load_config.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -51,32 +50,21 @@ test("a member cannot tell what it has acknowledged if its last log cannot be re
   expect(openDatabase(disk).database.damage).toMatchObject({ state: "damaged", isExact: false });
 });
 
-describe("data that contradicts the digests in its log", () => {
-  test("is damaged, and the member can have acknowledged all txns in its log", () => {
+test.each([true, false])(
+  "data that contradicts its digests is whole, with the alarm (member: %p)",
+  (isMember) => {
     const disk = memberDisk();
     disk.remove(logPath(epochs[0][0]));
-    const { database, tree } = openDatabase(disk);
-    expect(database.damage?.problems[0]).toContain(
-      `differs from the digest that txn 0x${last.toString(16)} has`,
-    );
-    expect([database.damage?.had, database.damage?.isExact, tree.lastProcessedZxid]).toEqual([
-      last,
-      true,
-      -1,
-    ]);
-  });
+    const { verdict, tree } = recoverFrom(disk, { isMember });
+    expect(verdict).toMatchObject({ state: "whole", zxid: last });
+    expect(tree.digestAudit.contradiction?.zxid).toBe(last);
+  },
+);
 
-  test("stops the start of a standalone server", () => {
-    const disk = memberDisk();
-    disk.remove(logPath(epochs[0][0]));
-    expect(() => recoverFrom(disk)).toThrow(RecoveryError);
-  });
-
-  test("is whole if the log has no digests, as that of an older ZooKeeper", () => {
-    expect(recoverFrom(memberDisk(false), { isMember: true }).verdict).toMatchObject({
-      state: "whole",
-      zxid: last,
-    });
+test("a log without digests, as that of an older ZooKeeper, is whole", () => {
+  expect(recoverFrom(memberDisk(false), { isMember: true }).verdict).toMatchObject({
+    state: "whole",
+    zxid: last,
   });
 });
 

@@ -1,9 +1,10 @@
 import { expect, test } from "bun:test";
 import { loadPast } from "../../../cli/lib/server_files/look_back/past.ts";
+import { judgeCharset } from "../../../cli/monitor/upgrade_check/charset.ts";
 import { statPersistedBytes } from "../../../src/protocol/stat.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
+import { MissingTxnsError } from "../../../src/storage/errors.ts";
 import { logHeader, zxidBeforeOffset } from "../../../src/storage/log/txn_log_format.ts";
-import { isExplainedByCharset } from "../../../src/storage/recovery/txn_replay.ts";
 import { checkBackup } from "../../../src/storage/snapshots/backup.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { znodeDigest } from "../../../src/tree/digest.ts";
@@ -73,10 +74,12 @@ function rehash(tree: DataTree, path: string): void {
 // deno-fmt-ignore
 test.each([
   ["right digests", "log /a epoch log /b", "whole"],
-  ["a lost end of an epoch", "log /a lost /b epoch log /c /d", "damaged"],
-  ["a lost first log", "lost /a epoch log /b", "damaged"],
-  ["a lost log after a snapshot", "log /a snapshot lost /b epoch log /c", "damaged"],
-  ["the same without a digest in the snapshot", "log /a bare purge lost /b epoch log /c", "damaged"],
+  ["a lost end of an epoch", "log /a lost /b epoch log /c /d", "mismatch"],
+  ["a lost first log", "lost /a epoch log /b", "mismatch"],
+  ["a lost log after a snapshot", "log /a snapshot lost /b epoch log /c", "mismatch"],
+  ["the same without a digest in the snapshot", "log /a bare purge lost /b epoch log /c", "mismatch"],
+  ["a lost log that the next one names", "log /a lost /b epoch linked /c", "damaged"],
+  ["a new leader with another tree", "log /a wrong epoch log /b", "mismatch"],
   ["a mismatch within a log", "log /a wrong /b", "mismatch"],
   ["one at a new log of the same epoch", "log /a wrong log /b", "mismatch"],
   ["one at a new epoch in the same log", "log /a wrong epoch /b", "mismatch"],
@@ -87,7 +90,7 @@ test.each([
   ["the same without a later txn", "log /a wrong /b own", "mismatch"],
   ["a restart of Apache without LANG", "log /é epoch ascii log /b", "mismatch"],
   ["another locale, and a snapshot without a digest", "log /é latin1 bare purge epoch log /b", "mismatch"],
-  ["a lost log beside a path with an accent", "log /é lost /a epoch log /b", "damaged"],
+  ["a lost log beside a path with an accent", "log /é lost /a epoch log /b", "mismatch"],
 ])("%s (%s): %s", (_, steps, expected) => {
   const disk = writeFiles(steps);
   const loaders = [
@@ -96,22 +99,25 @@ test.each([
   ];
   for (const load of loaders) {
     const tree = makeTree();
-    if (expected === "damaged") expect(() => load(tree)).toThrow("a txn log is missing or damaged");
+    if (expected === "damaged") expect(() => load(tree)).toThrow(MissingTxnsError);
     else load(tree);
-    expect(tree.digestMismatches === 0).toBe(expected === "whole");
+    expect(tree.digestMismatches > 0).toBe(expected === "mismatch");
   }
 });
 
-test.each([
-  ["log /é ascii /a epoch log /b", true],
-  ["log /é latin1 /a own epoch log /b", true],
-  ["log /é ascii /a lost /b epoch log /c", false],
-  ["log /é wrong /a", false],
-])("a charset explains the mismatch of %s: %p", (steps, isExplained) => {
+test.each(
+  [
+    ["log /é ascii /a epoch log /b", "certain"],
+    ["log /é latin1 /a own epoch log /b", "certain"],
+    ["log /é ascii /a lost /b epoch log /c", "possible"],
+    ["log /é wrong /a", "possible"],
+    ["log /e wrong /a", "impossible"],
+  ] as const,
+)("a charset as the cause of the mismatch of %s is %s", (steps, verdict) => {
   const tree = makeTree();
   recoverFrom(writeFiles(steps), { tree });
   expect(tree.digestAudit.contradiction).not.toBeNull();
-  expect(isExplainedByCharset(tree)).toBe(isExplained);
+  expect(judgeCharset(tree)).toBe(verdict);
 });
 
 test.each([["ascii", true], ["latin1", true], ["wrong", false]])(
@@ -119,5 +125,14 @@ test.each([["ascii", true], ["latin1", true], ["wrong", false]])(
   (step, isExact) => {
     const disk = writeFiles(`log /é ${step} snapshot`);
     expect(checkBackup(disk, `${dirs.snapshots}/snapshot.100000001`).isExact).toBe(isExact);
+  },
+);
+
+test.each(["lost /a log /b", "lost /a epoch linked /b"])(
+  "snapshot.trust.empty does not hide the gap in %s",
+  (steps) => {
+    const disk = writeFiles(steps);
+    disk.remove(`${dirs.snapshots}/snapshot.0`);
+    expect(() => recoverFrom(disk, { trustEmptySnapshot: true })).toThrow(MissingTxnsError);
   },
 );
