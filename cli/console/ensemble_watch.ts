@@ -3,6 +3,8 @@ import { describeElection, readElection } from "../../src/admin/election_text.ts
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import { findDigestMismatches } from "../lib/servers/digest_findings.ts";
+import { formatLocalRemedy } from "../lib/servers/local_remedy.ts";
+import { addCountTrend } from "../lib/servers/mismatch_count.ts";
 import type { NodeView } from "../lib/servers/node_view.ts";
 import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import {
@@ -186,7 +188,7 @@ export class EnsembleWatch {
     const lastPolledMs = server.polledMs;
     server.polledMs = Date.now();
     const leader = this.#servers.find(({ view }) => view.state === "leader")?.view.zxid ?? undefined;
-    const now = await readStatus(address, answerMaxMs, this.#ask);
+    const now = addCountTrend(server.answered, await readStatus(address, answerMaxMs, this.#ask));
     const { report, figures } = now;
     server.answered = now;
     const all = this.#servers.map(({ answered }) => answered);
@@ -196,10 +198,14 @@ export class EnsembleWatch {
     if (report === undefined) {
       if (this.#ensembleDir !== null) await this.#fetchLauncherStatus(this.#ensembleDir);
       const state = this.#readLauncherState(name) ?? stateOf(now);
+      const localRemedy = this.#ensembleDir === null || now.problem !== undefined
+        ? undefined
+        : formatLocalRemedy(this.#ensembleDir, [...this.#nodes.values()]);
+      const problem = findServerProblem({ ...now, localRemedy }, all);
       server.last = undefined;
       return this.#recordView(
         server,
-        { ...nothingKnown, server: name, problem: findServerProblem(now, all), sickness, mismatch, state },
+        { ...nothingKnown, server: name, problem, sickness, mismatch, state },
         noFigures,
         lastPolledMs,
       );

@@ -2,8 +2,9 @@
 import { expect, test } from "bun:test";
 import { cpSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { connect } from "../../mod.ts";
+import { connect, NodeExistsError } from "../../mod.ts";
 import { type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { failure } from "../kit/failure.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
@@ -85,6 +86,73 @@ zoonTest(
       rmSync(apache.versionDir, { recursive: true });
       await servers.start(3);
       expect(await expectSameTrees(servers, { digests: false })).toContainKeys(["/oldest", "/newest"]);
+    }),
+);
+
+/** Repeats `write` for as long as a command runs. */
+async function runDuring(write: () => Promise<unknown>, words: string[]) {
+  let isOver = false;
+  const result = runZoon(words).finally(() => isOver = true);
+  while (!isOver) await write();
+  return await result;
+}
+
+/** Starts Zoon on a copy of a member's files, and expects the alarm. @returns The data of /value. */
+async function openCopy({ versionDir }: Member): Promise<string> {
+  const dataDir = makeTempDir();
+  cpSync(versionDir, join(dataDir, "version-2"), { recursive: true });
+  const zoon = await startServer({ dataDir });
+  expect((await runZoon(["status", "--json", "-s", zoon.address])).out).toContain('"digestDiffers":true');
+  const { out } = await runZoon(["shell", "-s", zoon.address, "get", "/value"], { mustSucceed: true });
+  await zoon.kill();
+  return out.trim();
+}
+
+zoonTest(
+  "no side counts as damaged after an Apache leader has lost a log, and writes show when the mismatch ends",
+  () =>
+    withEnsemble([flavor, flavor], {}, async (servers) => {
+      const [right, wrong] = servers.members;
+      // With two voters, both have logged each acknowledged write. The second epoch changes only /value.
+      for (const path of ["/value", undefined, "/later"]) {
+        const zk = await connect((await servers.start()).address);
+        await (path === undefined ? zk.setData("/value", "newer") : zk.create(path, "older"));
+        await zk.close();
+        await Promise.all(servers.running.map((member) => member.kill()));
+      }
+      const list = (kind: string) =>
+        readdirSync(wrong.versionDir).filter((name) => name.startsWith(kind)).sort();
+      for (const name of [list("log.")[1], ...list("snapshot.").slice(1)]) {
+        rmSync(join(wrong.versionDir, name));
+      }
+      await expectReadable(wrong.dataDir, "/value", false);
+      expect(await openCopy(wrong)).toBe("older");
+
+      await startLedBy(servers, 2);
+      await using zk = await connect(right.address, { sessionTimeoutMs: 600_000 });
+      await expectReadable(right.dataDir, "/value", false);
+      expect(await openCopy(right)).toBe("newer");
+
+      // Apache compares no digest at a failed write.
+      const fail = async () => expect(await failure(zk.create("/later"))).toBeInstanceOf(NodeExistsError);
+      const open = await runDuring(fail, ["upgrade-check", right.address]);
+      expect(open).toMatchObject({ code: 1, out: expect.stringContaining("→ writes will decide") });
+
+      // One server has no hashes to compare, so only its count decides.
+      const write = () => zk.setData("/later", "");
+      const lasting = await runDuring(write, ["upgrade-check", right.address, "--timeout", "1m"]);
+      expect(lasting).toMatchObject({ code: 1, out: expect.stringContaining("→ save a backup") });
+
+      // The trees are equal from here on. Every 128th txn has a hash.
+      await zk.delete("/value");
+      await Promise.all(Array.from({ length: 128 }, write));
+      await caughtUp(servers);
+      const hosts = servers.connectString;
+      expect(await runDuring(write, ["upgrade-check", hosts, "--timeout", "1m"])).toMatchObject({ code: 0 });
+      for (const command of ["status", "doctor"]) {
+        const { out } = await runDuring(write, [command, "-s", hosts, "--timeout", "1m"]);
+        expect(out).toContain("there is none now");
+      }
     }),
 );
 

@@ -16,8 +16,8 @@ export const commands: readonly Mutation[] = [
   }),
   ...listMutations("cli/lib/servers/digest_findings.ts", "test/unit/cli/lib/checks/hash_lists_test.ts", {
     "doctor takes a shorter list of hashes for another tree": [
-      "known.every(({ digests }) => digests!.has(each)) && ",
-      "",
+      "known.every(({ digests }) => digests!.has(each))",
+      "each !== undefined",
     ],
   }),
   ...listMutations("cli/shell/commands/set.ts", transactions, {

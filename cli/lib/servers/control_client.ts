@@ -11,7 +11,6 @@ import { awaitWithTimeout } from "../kit/within.ts";
 import { type ControlReply, controlReply, type ControlRequest } from "./control_protocol.ts";
 import { launcherPidFile, launcherSocketPath } from "./ensemble_directory.ts";
 
-const pingMaxMs = 5_000;
 /** The slowest command is `down`, which gives observers, followers and the leader 10 s each to stop. */
 const commandMaxMs = 60_000;
 
@@ -25,6 +24,7 @@ const commandMaxMs = 60_000;
 export async function askLauncher(
   dataDir: string,
   request: ControlRequest,
+  pingMaxMs = 5_000,
 ): Promise<ControlReply | undefined> {
   // A suspended launcher would carry out the command whenever it is resumed, so it must answer a ping first.
   // Launchers of all versions refuse that unknown command at once.

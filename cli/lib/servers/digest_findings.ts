@@ -4,10 +4,17 @@
  */
 import { seeMismatchSteps } from "../kit/files/digest_mismatch.ts";
 import type { Finding } from "./finding.ts";
+import { hasOnlyCount } from "./mismatch_count.ts";
 import type { ServerEvidence } from "./server_evidence.ts";
 import { parseDigestState } from "./server_report.ts";
 
-export function findDigestMismatches(servers: readonly ServerEvidence[]): Finding[] {
+const writesDecideAdvice = "writes will decide whether the mismatch has ended, as Apache also counts some " +
+  "while it catches up. Ask again while a client changes a znode. If the mismatch stays, ";
+
+export function findDigestMismatches(asked: readonly ServerEvidence[]): Finding[] {
+  // Under a leader that writes no digests, every count stands still.
+  const isUnchecked = asked.some((each) => each.report?.mode === "leader" && hasDigestsOff(each));
+  const servers = isUnchecked ? asked.map((each) => ({ ...each, countTrend: undefined })) : asked;
   const { standalone = [], members = [] } = Object.groupBy(
     servers,
     ({ figures }) => figures?.get("server_state") === "standalone" ? "standalone" : "members",
@@ -18,11 +25,14 @@ export function findDigestMismatches(servers: readonly ServerEvidence[]): Findin
   ];
   const sides = compareDigests(servers) ?? compareCounts(members);
   if (sides === undefined) return [...findings, ...findPastMismatches(servers)];
+  const differing = members.filter(reportsLastingMismatch);
+  const mayHaveEnded = differing.length > 0 &&
+    differing.every(({ countTrend }) => countTrend?.hasGrown === false);
   return [...findings, {
     severity: "error",
     where: sides.where,
     seen: `${sides.seen}. The leader or the majority may be the wrong side`,
-    advice:
+    advice: (mayHaveEnded ? writesDecideAdvice : "") +
       "save a backup of each side with zoon backup save, and compare the sides with zoon diff --stats at " +
       `one zxid. Until then, restart or empty no server. For the steps, ${seeMismatchSteps}`,
   }];
@@ -55,13 +65,18 @@ function findWorkerMismatches({ server, figures }: ServerEvidence): Finding[] {
 
 type Sides = Pick<Finding, "where" | "seen">;
 
-/** Groups servers by their replies to `hash`, which has a digest only for every 128th txn. */
+/** With `digest.enabled=false`, each digest in Apache's reply to `hash` is 0. */
+function hasDigestsOff({ digests }: ServerEvidence): boolean {
+  return digests?.values().next().value === "0";
+}
+
+/** Groups servers by the newest zxid that all their replies to `hash` have. Those list every 128th txn. */
 function compareDigests(servers: readonly ServerEvidence[]): Sides | undefined {
-  const known = servers.filter(({ digests }) => (digests?.size ?? 0) > 0);
+  const known = servers.filter((each) => (each.digests?.size ?? 0) > 0 && !hasDigestsOff(each));
   const groupAt = (zxid: string) => Map.groupBy(known, ({ digests }) => digests!.get(zxid));
   const zxid = [...known[0]?.digests?.keys() ?? []]
-    .findLast((each) => known.every(({ digests }) => digests!.has(each)) && groupAt(each).size > 1);
-  if (zxid === undefined) return undefined;
+    .findLast((each) => known.every(({ digests }) => digests!.has(each)));
+  if (zxid === undefined || groupAt(zxid).size === 1) return undefined;
   const sides = Array.from(
     groupAt(zxid).values(),
     (side) => `${listNames(side, " and ")} ${side.length > 1 ? "agree with each other" : "is alone"}`,
@@ -86,7 +101,9 @@ function compareCounts(servers: readonly ServerEvidence[]): Sides | undefined {
 
 /** A server that rejoins a wrong leader may get its tree. So a mismatch that has ended still gets a note. */
 function findPastMismatches(servers: readonly ServerEvidence[]): Finding[] {
-  const past = servers.filter(({ figures }) => parseDigestState(figures).digestDiffers === false);
+  const past = servers.filter(({ figures, countTrend }) =>
+    parseDigestState(figures).digestDiffers === false || countTrend?.step === "ended"
+  );
   return past.length === 0 ? [] : [{
     severity: "note",
     where: listNames(past),
@@ -96,12 +113,10 @@ function findPastMismatches(servers: readonly ServerEvidence[]): Finding[] {
 }
 
 /** True if the server's main process has had a mismatch that is not known to have ended. */
-function reportsLastingMismatch({ figures }: ServerEvidence): boolean {
-  const { digestDiffers, differingWorkers } = parseDigestState(figures);
-  if (digestDiffers !== undefined) return digestDiffers && differingWorkers === undefined;
-  // Apache and earlier releases have only the count, which includes data that the server has replaced.
-  const isReplaced = figures?.has("healing_reason") || figures?.has("healed_reason");
-  return !isReplaced && Number(figures?.get("digest_mismatches_count")) > 0;
+function reportsLastingMismatch(server: ServerEvidence): boolean {
+  if (hasOnlyCount(server)) return server.countTrend?.step !== "ended";
+  const { digestDiffers, differingWorkers } = parseDigestState(server.figures);
+  return digestDiffers === true && differingWorkers === undefined;
 }
 
 function listNames(servers: readonly ServerEvidence[], separator = ", "): string {

@@ -44,6 +44,16 @@ export interface ServerEvidence {
   readonly connections?: readonly string[];
   /** Digest of the tree by zxid (hex), from `hash`. */
   readonly digests?: ReadonlyMap<string, string>;
+  readonly countTrend?: CountTrend;
+  /** The commands that undo the faults of the server's local ensemble. */
+  readonly localRemedy?: string;
+}
+
+/** How the count of digest mismatches has behaved over several replies: see mismatch_count.ts. */
+export interface CountTrend {
+  /** `mntr` is not atomic, so the count must stand still from one reply before a write to one after it. */
+  readonly step: "changed" | "still" | "written" | "ended";
+  readonly hasGrown: boolean;
 }
 
 /** The four-letter words that are sent to examine a server. */
@@ -122,10 +132,11 @@ export function readReplies(server: string, replies: Replies): ServerEvidence {
 
 /** @returns Why a server serves no clients, with advice that fits the other servers' replies. */
 export function explainWaiting(
-  { figures }: ServerEvidence,
+  { figures, localRemedy }: ServerEvidence,
   servers: readonly ServerEvidence[],
 ): Waiting | undefined {
   const own = parseWaiting(figures);
+  if (own?.awaited !== undefined && localRemedy !== undefined) return { ...own, next: localRemedy };
   return own && refineWaitingAdvice(
     own,
     servers.map((each) => ({ ...each, mode: each.report?.mode, waiting: parseWaiting(each.figures) })),

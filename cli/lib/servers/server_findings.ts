@@ -41,16 +41,18 @@ const largeReplyBytes = 0.8 * defaultBytesMax;
 
 const table: Readonly<Record<string, Row>> = {
   noAnswer: {
-    find: ({ problem }) => {
+    find: ({ problem, localRemedy }) => {
       if (problem === undefined) return undefined;
-      if (problem.endsWith(seemsFrozen)) return { severity: "error", seen: problem, advice: frozenRemedy };
+      if (problem.endsWith(seemsFrozen)) {
+        return { severity: "error", seen: problem, advice: localRemedy ?? frozenRemedy };
+      }
       if (problem.startsWith(hadTooLittleTime)) {
         return { severity: "error", seen: problem, advice: "ask again with a longer --timeout" };
       }
       return {
         severity: "error",
         seen: problem.startsWith(doesNotAnswer) ? problem : `${doesNotAnswer}: ${problem}`,
-        advice: "start it, or check the address and the firewall",
+        advice: localRemedy ?? "start it, or check the address and the firewall",
       };
     },
   },

@@ -48,7 +48,8 @@ export function findServerProblem(
 ): string | null {
   const { problem, report, refused } = server;
   if (problem !== undefined) {
-    return problem.endsWith(seemsFrozen) ? `${problem}. Next: ${frozenRemedy}` : problem;
+    const remedy = server.localRemedy ?? (problem.endsWith(seemsFrozen) ? frozenRemedy : undefined);
+    return remedy === undefined ? problem : `${problem}. Next: ${remedy}`;
   }
   if (refused.includes("srvr")) {
     return "runs, but is not allowed to report its state: add srvr to its 4lw.commands.whitelist";

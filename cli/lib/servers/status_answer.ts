@@ -11,6 +11,8 @@ import {
 import { formatStatus } from "./status_text.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { getClientTls } from "../kit/connect/client_tls.ts";
+import { addLocalRemedy } from "./local_remedy.ts";
+import { watchMismatchCounts } from "./mismatch_count.ts";
 import { describeOpenPort, type TriedPort, tryPorts } from "./port_probes.ts";
 import { parseDigestState } from "./server_report.ts";
 import type { ServersAnswer } from "./servers_answer.ts";
@@ -28,7 +30,8 @@ export async function askStatus(
   voters?: readonly string[],
 ): Promise<ServersAnswer & { readonly nothingListens: boolean; readonly areAllLearners: boolean }> {
   const addresses = await deduplicateServers(readConnectionString(hosts).servers);
-  const servers = await readAllStatuses(addresses, timeoutMs);
+  const replies = await addLocalRemedy(addresses, await readAllStatuses(addresses, timeoutMs), timeoutMs);
+  const servers = await watchMismatchCounts(addresses, replies, timeoutMs);
   const open = await findOpenPorts(addresses, servers, timeoutMs);
   return {
     text: ({ paint, width }) => formatStatus(servers, paint, width, voters) + formatOpenPorts(open ?? []),

@@ -10,6 +10,8 @@ import { checkLog } from "../../lib/checks/log_checks.ts";
 import { checkOpenPorts } from "../../lib/checks/open_port_checks.ts";
 import { checkQuorumPorts } from "../../lib/checks/quorum_port_check.ts";
 import { checkServers } from "../../lib/checks/server_checks.ts";
+import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
+import { watchMismatchCounts } from "../../lib/servers/mismatch_count.ts";
 import { examineServer } from "../../lib/servers/server_evidence.ts";
 
 /** Values of the flags of `zoon doctor`. */
@@ -44,12 +46,14 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
       word === "srvr"
         ? askOrExplain(address, word, flags.timeout ?? firstAnswerMsMax)
         : sendFourLetterWord(address, word, timeout);
-    const evidence = await Promise.all(addresses.map(async (address) => {
+    const replies = await Promise.all(addresses.map(async (address) => {
       const first = await examineServer(address, timeout, undefined, ask);
       // The server's role changed between two four-letter words, so the replies are inconsistent.
       const isMixed = !first.isServing && (first.report !== undefined || first.figures?.has("server_state"));
       return isMixed ? await examineServer(address, timeout, undefined, ask) : first;
     }));
+    const watched = await watchMismatchCounts(addresses, replies, timeout);
+    const evidence = await addLocalRemedy(addresses, watched, timeout);
     // Skip servers that did not answer: they would only time out again.
     const answering = addresses.filter((_, at) => evidence[at].problem === undefined);
     const ports = await Promise.all([

@@ -3,6 +3,7 @@ import { srvScheme } from "../../../src/client/connection_string.ts";
 import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
+import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
 import { explainSickness, findServerProblem, stateOf } from "../../lib/servers/server_status.ts";
 import { findNamedServers } from "../../lib/kit/connect/target.ts";
@@ -28,7 +29,8 @@ export async function runHealth(
       `the dataDir of ${zooCfg} has no readable myid that matches one of its servers: name the server with -s`,
     );
   }
-  const status = await readStatus(await resolveAddress(address), timeoutMs);
+  const resolved = await resolveAddress(address);
+  const status = await readStatus(resolved, timeoutMs);
   const { report, sickness } = status;
   const advice = sickness && showText(explainSickness(sickness));
   if (mustServe && hasFallenBehind(sickness)) {
@@ -40,7 +42,8 @@ export async function runHealth(
     writeOut(`${report?.mode ?? "answers, serves no clients yet"}\n`);
     return ExitCode.done;
   }
-  writeErr(`zoon: ${status.server} ${findServerProblem(status)}\n`);
+  const [explained] = await addLocalRemedy([resolved], [status], timeoutMs);
+  writeErr(`zoon: ${status.server} ${findServerProblem(explained)}\n`);
   return ExitCode.failed;
 }
 

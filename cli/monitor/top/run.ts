@@ -1,5 +1,6 @@
 import { isatty } from "node:tty";
 import { type EvidenceWord, examineServer } from "../../lib/servers/server_evidence.ts";
+import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { chooseDefaultServers } from "../../lib/server_files/installed_server.ts";
 import { writeOut } from "../../lib/kit/output.ts";
@@ -33,7 +34,8 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
   const hosts = server ?? await chooseDefaultServers();
   const addresses = await deduplicateServers(readConnectionString(hosts).servers);
   const measure = async (): Promise<Measurement> => {
-    const servers = await Promise.all(addresses.map((each) => examineServer(each, timeout, words)));
+    const replies = await Promise.all(addresses.map((each) => examineServer(each, timeout, words)));
+    const servers = await addLocalRemedy(addresses, replies, timeout);
     return { atMs: performance.now(), servers };
   };
   const isLive = json !== true && supportsCursorMovement();

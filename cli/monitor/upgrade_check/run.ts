@@ -14,6 +14,7 @@ import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { findMisplacedData } from "../../lib/checks/data_checks.ts";
 import { checkConfig } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
+import { watchMismatchCounts } from "../../lib/servers/mismatch_count.ts";
 import { examineServer } from "../../lib/servers/server_evidence.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { seeMismatchSteps, warnOfMismatch } from "../../lib/kit/files/digest_mismatch.ts";
@@ -50,7 +51,7 @@ async function planForServers(hosts: string, timeoutMs: number): Promise<Upgrade
   const addresses = await deduplicateServers(readConnectionString(hosts).servers);
   const words = ["srvr", "conf", "mntr", "hash"] as const;
   const servers = await Promise.all(addresses.map((each) => examineServer(each, timeoutMs, words)));
-  return planUpgrade(servers);
+  return planUpgrade(await watchMismatchCounts(addresses, servers, timeoutMs));
 }
 
 const logging = { logLevel: "info", logFormat: "text" } as const;
