@@ -24,6 +24,12 @@ testRows(
   }),
   [
     [`http_proxy=$PROXY ${save} $SERVER`, 1, "zoon: No server sent a snapshot: | …: from the server"],
+    [
+      `http_proxy=$PROXY ${save} ,$SERVER`,
+      1,
+      "zoon: No server sent a snapshot: |   127.0.0.1:…: from the server",
+    ],
+    [`http_proxy=$PROXY ${save} http://$SERVER`, 2, "… is not host:port"],
     [`ALL_PROXY=$PROXY ${save} $SERVER`, 1, "zoon: No server sent a snapshot: | …: from the server"],
     [
       `http_proxy=$PROXY ${save} zk1.invalid`,

@@ -1,4 +1,5 @@
 import { DiskError } from "../../../src/base/disk.ts";
+import { splitCommaList } from "../../../src/base/text.ts";
 import { formatServer, srvScheme } from "../../../src/client/connection_string.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
@@ -41,7 +42,7 @@ export async function fetchSnapshot(servers: string, flags: CredentialFlags, fil
   const problems: string[] = [];
   const list = servers.startsWith(srvScheme)
     ? (await lookUpSrv(readConnectionString(servers).servers)).map(formatServer)
-    : servers.split(",").map((each) => each.trim());
+    : splitCommaList(servers);
   for (const server of list) {
     const response = await requestSnapshot(server, authorization);
     if (typeof response !== "string") return await receive(server, response, authorization, file);
@@ -105,12 +106,11 @@ async function requestSnapshot(
   authorization: string | undefined,
 ): Promise<Response | string> {
   const tls = getClientTls();
-  let url: URL;
-  try {
-    url = new URL(`${tls === undefined ? "http" : "https"}://${server}/commands/snapshot?streaming=true`);
-  } catch {
-    throw wrongUsage(`"${server}" is not host:port`);
-  }
+  const url = URL.parse(
+    `${tls === undefined ? "http" : "https"}://${server}/commands/snapshot?streaming=true`,
+  );
+  // With "/" the host would be "commands", and with "http://zk1" it would be "http".
+  if (url === null || /^([a-z]+:)?\//i.test(server)) throw wrongUsage(`"${server}" is not host:port`);
   if (!/:\d+$/.test(server)) url.port = String(defaultPort);
   const proxy = findProxy(url, process.env);
   if (proxy !== null) writeErr(`zoon: ${server}: the ${proxy.notice}\n`);
