@@ -35,8 +35,8 @@ export interface ParsedCall {
   readonly words: readonly Word[];
   /** Warnings about words that may not do what the user intended. */
   readonly warnings: readonly string[];
-  /** Warnings about the unit of a time. They do not fail `--strict`, since the time may well be right. */
-  readonly timeWarnings: readonly string[];
+  /** Warnings about values with two meanings. They pass `--strict`, since a correct script may have them. */
+  readonly valueWarnings: readonly string[];
 }
 
 /**
@@ -52,7 +52,7 @@ export function parseCall(
   all: readonly Word[],
   context: CallContext = {},
 ): ParsedCall {
-  const { given, operands, words, warnings } = separateFlagsAndOperands(
+  const { given, operands, words, warnings: valueWarnings } = separateFlagsAndOperands(
     command,
     all,
     context.isLine === true,
@@ -61,7 +61,13 @@ export function parseCall(
   const json = context.json === true || given.has("json");
   if (given.has("help")) {
     if (operands.length > 0) throw helpWithOperandsError(command, words);
-    return { call: new Arguments({}, [], null, json, []), help: true, words, warnings: [], timeWarnings: [] };
+    return {
+      call: new Arguments({}, [], null, json, []),
+      help: true,
+      words,
+      warnings: [],
+      valueWarnings: [],
+    };
   }
   const flags = parseFlagValues(command, given);
   const place = context.place ?? null;
@@ -75,11 +81,12 @@ export function parseCall(
   // `check` needs no real path or data, so it can run even if those operands are placeholders.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
-  if (command.findWarnings) warnings.push(...command.findWarnings(call, words));
+  const warnings = command.findWarnings?.(call, words) ?? [];
   for (let at = 0; at < placed.length; at++) {
     for (const warning of findOperandWarnings(command, at, placed[at], context)) warnings.push(warning);
   }
-  return { call, help: false, words, warnings, timeWarnings: findTimeWarnings(command, given, call) };
+  valueWarnings.push(...findValueWarnings(command, given, call, placed));
+  return { call, help: false, words, warnings, valueWarnings };
 }
 
 /** @returns The call with the content of its `--file` as data. @throws {CliError} */
@@ -210,12 +217,17 @@ function findFlagWarning(command: ShellCommand, name: string, value: Word): stri
   return isData || value.isPending ? undefined : findTextWarning(`--${name}`, value.text);
 }
 
-function findTimeWarnings(
+function findValueWarnings(
   command: ShellCommand,
   given: ReadonlyMap<string, Word | null>,
   call: Call,
+  operands: readonly Word[],
 ): string[] {
-  const warnings: (string | undefined)[] = [];
+  const warnings = operands.map(({ emptyPart, isPending, text }, at) => {
+    const { kind, name } = operandAt(command, at)!;
+    if (kind === "data" || command.literal || isPending || emptyPart !== undefined) return undefined;
+    return findTextWarning(`The argument <${name}>`, text);
+  });
   for (const [name, word] of given) {
     if (word === null || !["time", "ttl"].includes(command.flags[name].value!)) continue;
     warnings.push(findTimeWarning(`--${name}`, word.text, call.flags[name]));
@@ -400,16 +412,13 @@ function findOperandWarnings(
   const mayBeEmpty = kind === "data" || command.literal === true;
   return [
     word.isPending ? undefined : warning?.(word),
-    mayBeEmpty ? undefined : findOperandTextWarning(name, word),
+    mayBeEmpty || word.emptyPart === undefined
+      ? undefined
+      : `$${word.emptyPart} in the ${name} is empty or blank`,
     isLine === true && word.bare.startsWith("#")
       ? `# is the start of the ${name} here, not a comment; if this is intended, put the word in quotes`
       : undefined,
   ].filter((each) => each !== undefined);
-}
-
-function findOperandTextWarning(name: string, { emptyPart, isPending, text }: Word): string | undefined {
-  if (emptyPart !== undefined) return `$${emptyPart} in the ${name} is empty or blank`;
-  return isPending ? undefined : findTextWarning(`The argument <${name}>`, text);
 }
 
 /** @returns A hint to add to the error, if the user seems to have meant the data as a comment. */

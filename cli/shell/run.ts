@@ -142,17 +142,18 @@ async function passesCheck(options: ShellOptions, scripts: readonly Script<strin
     chooseScriptSource(options),
   );
   const findings = scripts.flatMap(({ name }, at) => found[at].map((finding) => ({ name, ...finding })));
+  const isRefused = ({ isMistake, passesStrict }: Finding) => isMistake || (isStrict && !passesStrict);
   for (const finding of findings) {
-    const { name, line, message, isMistake } = finding;
+    const { name, line, message } = finding;
     const text = formatFinding(name, finding);
     printedWarnings.add(text);
     writeErr(`${text}\n`);
-    if (json && (isMistake || isStrict)) {
+    if (json && isRefused(finding)) {
       writeOut(`${JSON.stringify({ error: { code: "USAGE", path: null, message, line } })}\n`);
     }
   }
   const hasMistake = findings.some(({ isMistake }) => isMistake);
-  if (!hasMistake && !(isStrict && findings.length > 0)) return true;
+  if (!findings.some(isRefused)) return true;
   if (!checkOnly) {
     writeErr(`Nothing was run${hasMistake ? "" : ", since --strict refuses a script with a warning"}\n`);
   }

@@ -13,6 +13,8 @@ export interface Finding {
   readonly message: string;
   /** False if the script can run, but may not do what the user intended. */
   readonly isMistake: boolean;
+  /** True for a warning that `--strict` accepts. */
+  readonly passesStrict?: true;
 }
 
 /**
@@ -30,7 +32,11 @@ export async function checkScripts(
   const add = (message: string, line: number | null, isMistake = false) =>
     void all.at(-1)!.push({ line, message, isMistake });
   const shell = new DryRunShell(commands, source);
-  const interpreter = new Interpreter(shell, { variables, onWarning: add });
+  const interpreter = new Interpreter(shell, {
+    variables,
+    onWarning: (message, line, passesStrict) =>
+      all.at(-1)!.push({ line, message, isMistake: false, passesStrict }),
+  });
   for (const lines of scripts) {
     all.push([]);
     interpreter.beginScript();

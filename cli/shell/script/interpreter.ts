@@ -19,7 +19,7 @@ export interface InterpreterOptions {
   /** True if a warning makes its line fail. */
   readonly isStrict?: boolean;
   /** Receives a warning and its line number. By default the warning is printed unchanged. */
-  readonly onWarning?: (message: string, line: number | null) => void;
+  readonly onWarning?: (message: string, line: number | null, passesStrict?: true) => void;
   /** Called before a line runs, unless the line is pipelined. */
   readonly onRun?: (statement: Statement, line: Line) => void;
 }
@@ -170,7 +170,7 @@ export class Interpreter implements LineRunner {
   }
 
   /** @throws {CliError} With `--strict`. */
-  #warn({ warnings, timeWarnings }: Statement, line: Line): void {
+  #warn({ warnings, valueWarnings }: Statement, line: Line): void {
     if (warnings.length > 0 && this.#isStrict) {
       throw wrongUsage(`${warnings.join("\n")}\n--strict refuses a line with a warning`);
     }
@@ -178,7 +178,7 @@ export class Interpreter implements LineRunner {
       printedWarnings.add(message);
       this.#onWarning(message, line.number);
     }
-    for (const message of timeWarnings) this.shell.warn(message);
+    for (const message of valueWarnings) this.#onWarning(message, line.number, true);
   }
 
   async #run(statement: Statement, line: Line): Promise<Outcome> {

@@ -60,7 +60,7 @@ export function readWords(
     if (openQuote !== null && !endsInComment(command, rest, scope)) {
       throw wrongUsage(`The ${openQuote} is never closed`);
     }
-    const { call, help, words, warnings, timeWarnings } = parseCall(command, rest, scope);
+    const { call, help, words, warnings, valueWarnings } = parseCall(command, rest, scope);
     if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
     const all = words.some(mayNeedWarning)
@@ -72,7 +72,7 @@ export function readWords(
       call,
       help,
       words,
-      timeWarnings,
+      valueWarnings,
       warnings: all.length > 1 ? [...new Set(all)] : all,
     };
   } catch (error) {

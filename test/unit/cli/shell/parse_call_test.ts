@@ -184,7 +184,7 @@ test("nearest() recognises typing errors, swaps and beginnings, and nothing else
 });
 
 describe("doubtful values", () => {
-  const warningsOf = (line: string) => [...parse(line).warnings, ...parse(line).timeWarnings];
+  const warningsOf = (line: string) => [...parse(line).warnings, ...parse(line).valueWarnings];
 
   test.each([
     ['export /a ""', "<file> is empty"],
