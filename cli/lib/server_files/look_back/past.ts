@@ -18,7 +18,7 @@ import { MissingTxnsError } from "../../../../src/storage/errors.ts";
 import { type DatedFile, listByZxid } from "../../../../src/storage/file_names.ts";
 import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
 import { LogReader } from "../../../../src/storage/log/log_reader.ts";
-import { TxnReplay } from "../../../../src/storage/recovery/txn_replay.ts";
+import { compareWithLastTxn } from "../../../../src/storage/recovery/compare_digest.ts";
 import {
   isUnusable,
   listCompleteSnapshots,
@@ -51,7 +51,7 @@ export interface Reach {
  * @param tree Is emptied and filled.
  * @param zxid Infinity for all txns.
  * @returns False if the files cannot show it: they begin later, or end before.
- * @throws {CorruptLogError | RecoveryError} If a log is damaged or lacks txns. @throws {DiskError}
+ * @throws {CorruptLogError} If a log is damaged or lacks txns. @throws {DiskError}
  */
 export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
   const snapshots = listCompleteSnapshots(disk, dirs.snapshots).filter((snapshot) => snapshot.zxid <= zxid);
@@ -60,11 +60,7 @@ export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid):
     const exactFrom = tryLoadSnapshot(disk, snapshot, tree, newer);
     newer = snapshot.zxid;
     if (exactFrom === null || exactFrom > zxid) continue;
-    const txns = new TxnReplay({ disk, dirs }, tree);
-    const isThere = replayUntil({ disk, dirs }, tree, txns, zxid);
-    const problem = txns.findDamage();
-    if (problem !== null) throw problem;
-    return isThere;
+    return replayUntil({ disk, dirs }, tree, zxid);
   }
   return false;
 }
@@ -107,19 +103,19 @@ function tryLoadSnapshot(disk: Disk, snapshot: DatedFile, tree: DataTree, newer:
 }
 
 /** @returns False if the log ends before `zxid`. */
-function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, txns: TxnReplay, zxid: Zxid): boolean {
+function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
   using reader = new LogReader({
     disk,
     directory: dirs.logs,
     fromZxid: tree.lastProcessedZxid + 1,
     gapless: true,
-    onTxnBefore: txns.onTxnBefore,
+    onTxnBefore: (txn) => compareWithLastTxn(tree, txn),
     logger: silentLogger,
   });
   try {
     while (reader.next()) {
       if (reader.zxid > zxid) return true;
-      txns.apply(reader);
+      tree.apply(reader.bytes, reader.start, reader.end, null, null);
     }
     return zxid === Infinity || tree.lastProcessedZxid >= zxid;
   } catch (error) {
