@@ -34,9 +34,16 @@ const otherSpellings: readonly (readonly [RegExp, string])[] = [
   [/^(\d+) ?M(?= [A-Za-z]+$)/, "$1 months"],
 ];
 
-/** A numeric offset, with the zone's name that may follow it. `10:00-11:00` alone is a period. */
-const offsetPattern =
-  /(?:(?<=:\d\d(?:\.\d+)?(?: ?[AP]M| \d{4})?) |(?<=(?:^\d{4}-.*|:\d\d):\d\d(?:\.\d+)?)| ?(?:UTC|GMT))([+-])(0?\d|1[0-4])(?::?([0-5]\d))?(?![\d:])(?: \(.*\)$| [A-Z]{3,4}$)?/;
+/** Finds a numeric offset. `10:00-11:00` alone is a period, and `14:00 -5 MIN` has no offset. */
+const offsetPattern = new RegExp(
+  [
+    // It follows a time and a space, an ISO time, a time with seconds, or UTC.
+    /(?:(?<=:\d\d(?:\.\d+)?(?: ?[AP]M| \d{4})?) |(?<=(?:^\d{4}-.*|:\d\d):\d\d(?:\.\d+)?)| ?(?:UTC|GMT))/,
+    /([+-])(0?\d|1[0-4])(?::?([0-5]\d))?/,
+    // Only the zone's name and the year may come after it.
+    /(?: \(.*\)| [A-Z]{2,3}T| UTC)?(?=(?: \d{4})?$)/,
+  ].map(({ source }) => source).join(""),
+);
 const utcPattern = /(?<=\d) ?(?:Z|UTC?|GMT)$/;
 const endOfDayPattern = /(?<![\d:])24:00(?::00(?:\.0+)?)?(?![\d:.])/;
 
@@ -78,7 +85,7 @@ async function parseSpan(text: string, nowMs: number): Promise<number | null> {
   if (found === null || found.end) return null;
   const isSpan = found.tags().has("result/relativeDateAndTime") ||
     (found.tags().has("result/relativeDate") && !found.start.isCertain("hour") &&
-      /^-|(AGO|EARLIER|BEFORE)$/.test(found.text));
+      /^-|(AGO|EARLIER|BEFORE)$/i.test(found.text));
   const end = new Date(toClock(found.start).toString());
   // A year in the text, as in "2 hours before 1 Dec 2026", makes it a clock time.
   if (!isSpan || !(end.getFullYear() < start.getFullYear() + 200)) return null;
@@ -104,6 +111,13 @@ async function parseClockTime(text: string, nowMs: number): Promise<Meanings | N
   const clock = found.clock.add({ days: endOfDayPattern.test(text) ? 1 : 0 });
   const isAhead = listTimes(clock)[0] > nowMs + clockSkewMs;
   const timesMs = listTimes(isAhead && found.repeats ? clock.subtract(found.repeats) : clock);
+  if ((zone !== "" || found.offset !== undefined) && /TODAY|YESTERDAY|AGO/.test(text)) {
+    // In the named zone, today may be another day than here.
+    const there = toLocalClock(nowMs, "UTC").add({
+      milliseconds: clock.toZonedDateTime("UTC").epochMilliseconds - timesMs[0],
+    });
+    timesMs.push(...listTimes(clock.add(there.toPlainDate().since(toLocalClock(nowMs)))));
+  }
   return timesMs.length > 0 ? { timesMs, isClockTime: true } : {
     problem: "does not exist in the local time zone, whose clocks skipped it: add an offset such as +01:00",
   };
@@ -143,6 +157,10 @@ async function readClock(text: string, nowMs: number): Promise<ClockReading | No
     return { problem: `has the wrong weekday: ${clock.toPlainDate()} is a ${weekday}` };
   }
   const offset = start.isCertain("timezoneOffset") ? start.get("timezoneOffset")! / 60 : undefined;
+  // chrono takes "monday last week" for the last Monday, which may be in this week.
+  if (/(LAST|PAST) WEEK/.test(text) && clock.weekOfYear === toLocalClock(nowMs).weekOfYear) {
+    return { clock: clock.subtract({ weeks: 1 }), offset };
+  }
   if (start.isCertain("year") || /NEXT|THIS/.test(text)) return { clock, offset };
   if (start.isCertain("month")) return { clock, offset, repeats: { years: 1 } };
   return { clock, offset, repeats: start.isCertain("weekday") ? { weeks: 1 } : undefined };
@@ -162,8 +180,14 @@ function listLocalTimes(clock: Temporal.PlainDateTime): number[] {
 /** @returns What chrono finds; null if that is not the whole text. */
 async function parseWhole(text: string, now: Date): Promise<ParsedResult | null> {
   const { casual } = await import("chrono-node/en");
-  const [found] = casual.parse(text, now, { timezones: correctedZones });
+  // chrono knows some words only in lower case, but the T before a time and a zone's name only in upper case.
+  const spelling = text.toLowerCase().replace(/\dt\d|\b[a-z]{2,4}$/g, (part) => part.toUpperCase());
+  const [found] = casual.parse(spelling, now, { timezones: correctedZones });
   return found === undefined || found.text.length < text.length ? null : found;
+}
+
+function toLocalClock(timeMs: number, zone = Temporal.Now.timeZoneId()): Temporal.PlainDateTime {
+  return Temporal.Instant.fromEpochMilliseconds(timeMs).toZonedDateTimeISO(zone).toPlainDateTime();
 }
 
 function toClock(parts: ParsedResult["start"]): Temporal.PlainDateTime {

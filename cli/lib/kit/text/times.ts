@@ -18,17 +18,17 @@ export type TimeUse = "show" | "write" | "delete";
  */
 export async function readTime(text: string, use: TimeUse, nowMs: number = Date.now()): Promise<number> {
   const quoted = JSON.stringify(text);
-  const found = await parseTime(text, nowMs) ??
+  const found = (readZxid(text) === null ? await parseTime(text, nowMs) : null) ??
     { problem: 'is not a time. Examples: "2h ago", "yesterday 14:00", 2026-12-21T08:00:00Z' };
   if ("problem" in found) throw wrongUsage(`${quoted} ${found.problem}`);
   const [timeMs] = found.timesMs;
   const [time, ...others] = found.timesMs.map(showTime);
   const doubt = others.length === 0
     ? ""
-    : `. It can also mean ${others.join(" or ")}: write the time in that form`;
+    : `. It can also mean ${others.join(" or ")}: write the one that you mean`;
   if (timeMs > nowMs + clockSkewMs) throw wrongUsage(`${quoted} is in the future: ${time}${doubt}`);
   if (doubt !== "") {
-    if (use === "delete" && isatty(2)) throw wrongUsage(`${quoted} can mean ${time}${doubt}`);
+    if (use === "delete" && (isatty(0) || isatty(2))) throw wrongUsage(`${quoted} can mean ${time}${doubt}`);
     writeErr(`zoon: warning: ${quoted} is read as ${time}${doubt}\n`);
   } else if (found.isClockTime && (use !== "show" || isatty(2))) {
     writeErr(`zoon: ${quoted} is read as ${time}\n`);
