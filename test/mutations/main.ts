@@ -7,7 +7,8 @@ import { root } from "../../packaging/repository.ts";
 import { Chance } from "../kit/chance.ts";
 import { scenarios } from "../simulation/scenarios/all_scenarios.ts";
 import { mutations } from "./all_mutations.ts";
-import { keepChanged, keepUnnoticed, kinds, listMutants, type Mutant } from "./mechanical.ts";
+import { kinds } from "./code_changes.ts";
+import { keepChanged, keepUnnoticed, listMutants, type Mutant } from "./mechanical.ts";
 import { mutated, type Mutation } from "./mutation.ts";
 import { seedOptions, SourceCopy } from "./source_copy.ts";
 import { SwitchedCopy } from "./switched_copy.ts";
@@ -24,7 +25,7 @@ each, and after how long. Fails if nothing notices one, or if one does not apply
   --jobs J        changes at once (default: 1)
   --check         only check that every change applies; takes no time
 
-Mechanical mutants instead, in which a condition is negated, a statement is dropped or a flag is ignored (Linux):
+Mechanical mutants instead (Linux). docs/internals/testing.md explains their kinds:
 
   --kind KIND     those of this kind: ${kinds.join(", ")}; may be repeated
   --since COMMIT  those of the lines that differ from this commit
@@ -78,8 +79,11 @@ function tryMutations(): Promise<number> {
 
 async function tryMutants(): Promise<number> {
   const all = await listMutants(root);
-  return await tryAll(chooseMutants(all), () => {
-    const copy = new SwitchedCopy(all, Number(values.seeds));
+  const chosen = chooseMutants(all);
+  // Switches slow the code down, so other files get none.
+  const files = new Set(chosen.map(({ file }) => file));
+  return await tryAll(chosen, () => {
+    const copy = new SwitchedCopy(all.filter(({ file }) => files.has(file)), Number(values.seeds));
     return (mutant, test) => copy.tryMutant(mutant, test);
   });
 }

@@ -1,5 +1,5 @@
 /**
- * One copy of the sources has all mechanical mutants, and a variable switches one on. So the executable is
+ * One copy of the sources has all mutants of a run, and a variable switches one on. So the executable is
  * built only once. The mutated files import this one.
  */
 

@@ -44,7 +44,7 @@ export function readTrace(trace: string): TracedTest[] {
   return tests.sort((one, other) => one.ms - other.ms);
 }
 
-/** A copy of the sources with all mutants, each behind its switch. */
+/** A copy of the sources with many mutants, each behind its switch. */
 export class SwitchedCopy {
   readonly #copy: SourceCopy;
   readonly #mutants: readonly Mutant[];

@@ -2,14 +2,15 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runProcessSync } from "../../kit/process.ts";
+import { isQuickRun, slowTest } from "../../kit/quick_run.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
+import { type CodeChange, findChanges } from "../../mutations/code_changes.ts";
 import {
   addSwitches,
   ignoreFlags,
   keepChanged,
   keepUnnoticed,
-  type Mutant,
-  mutateLines,
+  makeMutants,
 } from "../../mutations/mechanical.ts";
 import { readTrace } from "../../mutations/switched_copy.ts";
 
@@ -27,18 +28,50 @@ const source = `export class Queue {
 `;
 
 const describe = (mutants: readonly { readonly bug: string }[]) => mutants.map(({ bug }) => bug);
-const switchAll = (text: string, mutants: readonly Mutant[]) => addSwitches(text, [...mutants.entries()]);
+const switchAll = (text: string, changes: readonly CodeChange[]) => addSwitches(text, [...changes.entries()]);
+const mutate = async (file: string, text: string) =>
+  makeMutants(file, text, (await findChanges([text]))[0], []);
 
-test("a mutant negates a condition or drops a statement, and leaves fields and metrics alone", () => {
-  const mutants = mutateLines("queue.ts", source, []);
-  expect(mutants.map(({ line }) => line)).toEqual([5, 6, 8, 9]);
-  expect(switchAll(source, mutants)).toContain(`
-    if (isMutantOn(0) === !(isFull(this.#size))) item.refuse(why());
-    if (!isMutantOn(1)) this.#size++;
-    this.metrics.added.add(1);
-    if (!isMutantOn(2)) wake();
-    if (!isMutantOn(3)) wake();
-`);
+slowTest("conditions and statements get mutants; fields and metrics do not", async () => {
+  expect(describe(await mutate("queue.ts", source))).toEqual([
+    "queue.ts:5 negated: if («isFull(this.#size)») item.refuse(why());",
+    "queue.ts:5 guard false: if («isFull(this.#size)») item.refuse(why());",
+    "queue.ts:5 guard true: if («isFull(this.#size)») item.refuse(why());",
+    "queue.ts:5 dropped: if (isFull(this.#size)) «item.refuse(why());»",
+    "queue.ts:6 dropped: «this.#size++;»",
+    "queue.ts:8 dropped: «wake();»",
+    "queue.ts:9 dropped: «wake();»",
+  ]);
+});
+
+slowTest("each switch changes only its own place, also in a condition of several lines", async () => {
+  const text = `let isIn = false; // é
+    if (
+      n > 1 &&
+      n <= 3 ||
+      n === 5
+    ) isIn = true;
+    else return n === 0 ? true : false;
+    return isIn;`;
+  const mutants = await mutate("a.ts", text);
+  const run = new Function("n", "isMutantOn", switchAll(text, mutants));
+  const listAccepted = (on: number) =>
+    [0, 1, 2, 3, 4, 5].filter((n) => run(n, (number: number) => number === on)).join("");
+  expect(listAccepted(-1)).toBe("0235");
+  expect(mutants.map(({ change }, at) => [change.replace(/:.*«(.*)».*/, ": $1"), listAccepted(at)])).toEqual([
+    ["negated: n > 1 && n <= 3 || n === 5", "014"],
+    ["guard false: n > 1 && n <= 3 || n === 5", "0"],
+    ["guard true: n > 1 && n <= 3 || n === 5", "012345"],
+    ["clause false: n > 1 && n <= 3", "05"],
+    ["clause true: n > 1", "01235"],
+    ["boundary >=: n > 1", "01235"],
+    ["clause true: n <= 3", "02345"],
+    ["boundary <: n <= 3", "025"],
+    ["clause false: n === 5", "023"],
+    ["dropped: isIn = true;", "0"],
+    ["guard false: n === 0", "235"],
+    ["guard true: n === 0", "012345"],
+  ]);
 });
 
 /** `«text|absent»` marks a place that reads a flag, and its value without the flag. */
@@ -53,7 +86,7 @@ test.each([
 ])("each place that reads a flag gets a mutant: %j", (marked) => {
   const text = marked.replace(/«(.*?)(?:\|.*?)?»/g, "$1");
   let number = 0;
-  expect(switchAll(text, ignoreFlags("a.ts", text, [], { timeout: 500 }))).toBe(
+  expect(switchAll(text, ignoreFlags(text, { timeout: 500 }))).toBe(
     marked.replace(
       /«(.*?)(?:\|(.*?))?»/g,
       (_, read, absent) => `readMutatedFlag(${number++}, ${read}, ${absent})`,
@@ -61,9 +94,10 @@ test.each([
   );
 });
 
-test("mutants can lie within each other, and a variable that is also a key stays that key", () => {
+slowTest("mutants can lie within each other, and a variable that is also a key stays that key", async () => {
   const text = "{\n  const { a } = flags;\n  if (a) f({ a });\n}";
-  expect(switchAll(text, [...mutateLines("a.ts", text, []), ...ignoreFlags("a.ts", text, [], {})])).toContain(
+  const [negated] = await mutate("a.ts", text);
+  expect(switchAll(text, [negated, ...ignoreFlags(text, {})])).toContain(
     "if (isMutantOn(0) === !(readMutatedFlag(1, a, undefined))) f({ a: readMutatedFlag(2, a, undefined) });",
   );
 });
@@ -85,17 +119,20 @@ reached 2
   ]);
 });
 
-test("an unnoticed mutant is found again after its line has moved, and not after it is removed", () => {
-  const output = `noticed   queue.ts:6 dropped: this.#size++;
-UNNOTICED queue.ts:8 dropped: wake();
-UNNOTICED queue.ts:3 dropped: removed();`;
-  expect(describe(keepUnnoticed(mutateLines("queue.ts", `\n\n${source}`, []), output)))
-    .toEqual(["queue.ts:10 dropped: wake();"]);
-});
+slowTest(
+  "an unnoticed mutant is found again after its line has moved, and not after it is removed",
+  async () => {
+    const output = `noticed   queue.ts:6 dropped: «this.#size++;»
+UNNOTICED queue.ts:8 dropped: «wake();»
+UNNOTICED queue.ts:3 dropped: «removed();»`;
+    expect(describe(keepUnnoticed(await mutate("queue.ts", `\n\n${source}`), output)))
+      .toEqual(["queue.ts:10 dropped: «wake();»"]);
+  },
+);
 
-test.skipIf(Bun.which("git") === null)(
+test.skipIf(isQuickRun || Bun.which("git") === null)(
   "the mutants since a commit are those of changed lines and of new files",
-  () => {
+  async () => {
     const root = makeTempDir();
     const git = (...args: string[]) =>
       runProcessSync(["git", "-c", "user.name=a", "-c", "user.email=a@b", ...args], {
@@ -111,8 +148,8 @@ test.skipIf(Bun.which("git") === null)(
       "new.ts": "function start() {\n  run();\n}\n",
     };
     for (const [file, text] of Object.entries(files)) writeFileSync(join(root, file), text);
-    const mutants = Object.entries(files).flatMap(([file, text]) => mutateLines(file, text, []));
-    expect(describe(keepChanged(mutants, root, "HEAD")))
-      .toEqual(["queue.ts:6 dropped: this.#size += 2;", "new.ts:2 dropped: run();"]);
+    const mutants = await Promise.all(Object.entries(files).map(([file, text]) => mutate(file, text)));
+    expect(describe(keepChanged(mutants.flat(), root, "HEAD")))
+      .toEqual(["queue.ts:6 dropped: «this.#size += 2;»", "new.ts:2 dropped: «run();»"]);
   },
 );

@@ -1,0 +1,107 @@
+const simulator = ["seeds", "all", "operator"];
+const ofClients = [
+  ...["serving", "server", "workers", "replication"].map((folder) => `test/unit/${folder}/`),
+  "standalone",
+  "seeds",
+];
+
+const ioTests = (...names: string[]) => names.map((name) => `test/unit/io/${name}_test.ts`);
+const e2e = (...names: string[]) => names.map((name) => `test/e2e/${name}_test.ts`);
+const unit = (...folders: string[]) => folders.map((folder) => `test/unit/${folder}/`);
+const ofRequests = unit("pipeline", "tree", "serving");
+const unitFiles = (...names: string[]) => names.map((name) => `test/unit/${name}_test.ts`);
+const ofLogins = [...unit("auth", "protocol/sasl"), ...unitFiles("config/protection", "serving/client_hub")];
+const ofTls = ioTests("trust_anchors", "tls_clients", "tls_gate", "peer_tls");
+const flagTables = e2e("client_flags", "data_flags", "server_flags");
+const ofShell = e2e("shell_subtree", "shell_slips", "shell", "shell_script", "import", "plan_properties");
+const ofData = e2e("offline_tools", "look_back", "backup");
+const ofCoordinate = e2e("shell_watch", "shell_recipes", "command_safety");
+const ofEnsemble = e2e("ensemble", "ensemble_tls", "temporary_ensemble");
+
+/**
+ * The paths that get mutants, in the order in which they run, and the tests that may notice a change there,
+ * the quickest first. A file belongs to the first entry that its path begins with. Its own unit test runs
+ * first, unless the entry names it. Null means no mutants.
+ */
+export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
+  "src/auth/": [...ofLogins, ...ofRequests],
+  "src/protocol/sasl/": [...ofLogins, ...unitFiles("replication/peer_logins", "client/sasl_login")],
+  "src/serving/client_login": [...ofLogins, ...unit("serving")],
+  "src/server/auth_providers": ofLogins,
+  "src/server/admin_options": unit("admin", "workers"),
+  "src/replication/login_steps": unitFiles("replication/peer_logins"),
+  "src/quorum/": [...unit("quorum"), ...unitFiles("pipeline/reconfig", "config/ensemble")],
+  "src/admin/": [...unit("admin"), ...e2e("http")],
+  "src/tls/": [...unit("tls"), ...ofTls],
+  "src/config/": unit("config", "auth"),
+  "src/protocol/": unit("protocol", "pipeline", "serving", "replication"),
+  "src/base/": unit("base", "auth", "tls", "io"),
+  "src/workers/": [...unit("workers"), ...e2e("workers")],
+  "src/recipes/": unit("recipes"),
+  "src/jute/": unit("jute", "protocol"),
+  "src/metrics/": unit("metrics", "admin"),
+  "src/storage/": ["test/unit/storage/", ...simulator, "test/e2e/backup_test.ts"],
+  "src/consensus/": ["test/unit/consensus/", "test/unit/replication/", ...simulator],
+  "src/replication/": ["test/unit/replication/", ...simulator, "test/unit/serving/"],
+  "src/server/": ["test/unit/server/", "test/unit/workers/", ...simulator, "test/unit/serving/"],
+  "src/serving/": ofClients,
+  "src/session/": ["test/unit/session/", ...ofClients],
+  "src/watch/": ["test/unit/watch/", ...ofClients],
+  // The simulator replaces src/io, so it notices nothing there.
+  "src/io/log_thread": ioTests("node_disk"),
+  "src/io/node_disk": ioTests("disk_calls", "node_disk", "garbage"),
+  "src/io/drive_flush": [],
+  "src/io/network/send_queue": ioTests("bun_network"),
+  "src/io/network/bun_socket": ioTests("bun_network"),
+  "src/io/network/bun_network": ioTests("bun_network_failures", "bun_network", "peer_tls"),
+  "src/io/network/node_network": ioTests("node_dial", "node_network", "node_network_tls", "trust_anchors"),
+  "src/io/log_sink": ioTests("thread_pool"),
+  "src/io/system_lock": [],
+  "src/io/network/cuttable_network": [],
+  "src/io/tls/": ofTls,
+  "src/io/network/http": [...ioTests("http_listener"), "test/e2e/http_test.ts", "test/e2e/https_test.ts"],
+  "src/io/workers/": ["test/e2e/workers_test.ts"],
+  "src/io/gssapi": ["test/unit/protocol/sasl/gssapi_test.ts"],
+  "src/io/": ["test/unit/io/", "test/e2e/binary_test.ts"],
+  "src/pipeline/": [...ofRequests, "test/conformance/", "standalone"],
+  "src/tree/": [...ofRequests, ...unit("storage"), "test/conformance/", "standalone"],
+  "src/client/": unit("client", "recipes", "cli/shell", "cli/lib/subtrees"),
+  // With a mutant, these might send signals to processes that no test has started.
+  "cli/ensemble/leftovers": null,
+  "cli/ensemble/process_table": null,
+  "cli/lib/kit/process/": null,
+  "cli/console/": [...unit("cli/console"), ...e2e("console", "console_tls")],
+  "cli/shell/prompt/": [...unit("cli/shell"), ...e2e("shell_tty")],
+  "cli/shell/": [
+    ...unit("cli/shell"),
+    ...e2e("client_flags", "server_flags"),
+    ...ofShell,
+    ...e2e("one_terminal", "zk_scripts"),
+  ],
+  "cli/bench/": [
+    ...unit("cli/bench"),
+    ...e2e("server_flags", "bench_questions", "bench", "temporary_ensemble"),
+  ],
+  "cli/ensemble/": [...unit("cli/ensemble"), ...e2e("server_flags"), ...ofEnsemble],
+  "cli/coordinate/": [...unit("cli/coordinate"), ...e2e("client_flags"), ...ofCoordinate],
+  "cli/lib/subtrees/": [
+    ...unit("cli/lib/subtrees", "cli/shell"),
+    ...e2e("data_flags", "copy_kinds"),
+    ...ofShell,
+    ...ofData,
+  ],
+  "cli/lib/servers/": [
+    ...unit("cli/lib/servers", "cli/server", "cli/monitor"),
+    ...e2e("server_flags", "workers"),
+    ...ofEnsemble,
+  ],
+  "cli/lib/": [
+    ...unit("cli/lib", "cli/shell", "cli/server"),
+    ...flagTables,
+    ...ofData,
+    ...e2e("doctor", "target"),
+  ],
+  "cli/data/mirror/": [...unit("cli/data"), ...e2e("server_flags", "recovery")],
+  "cli/data/recover_quorum/": [...unit("cli/data"), ...e2e("data_flags", "recover_quorum", "recovery")],
+  "cli/data/": [...unit("cli/data"), ...e2e("data_flags"), ...ofData, ...e2e("import", "recovery")],
+};
