@@ -108,8 +108,8 @@ export class DigestServer {
       uri,
       authorizationId,
     };
-    // Java's clients hash names and passwords as Latin-1 where possible. Other clients always hash UTF-8.
-    for (const encode of [encodeLatin1OrUtf8, (text: string) => utf8.encode(text)]) {
+    // Java's clients hash the name and the password as Latin-1, each if possible. Others hash UTF-8.
+    for (const encode of [encodeLatin1OrUtf8, encodeUtf8]) {
       const { response: right, proof } = computeDigests(this.#hasher, login, encode);
       if (equalsInConstantTime(fields.get("response") ?? "", right)) {
         return { kind: "done", user, token: utf8.encode(`rspauth=${proof}`) };
@@ -165,7 +165,9 @@ export class DigestClient implements LoginExchange {
     const realm = fields.get("realm") ?? this.#realm.name;
     const uri = `${this.#realm.service}/${this.#realm.name}`;
     const login = { user: this.#user, realm, password: this.#password, nonce, cnonce: this.#cnonce, uri };
-    const { response, proof } = computeDigests(this.#hasher, login, encodeLatin1OrUtf8);
+    // Unlike Java, never mix the two encodings: Zoon's servers up to 0.9.0 refuse that.
+    const encode = isLatin1(this.#user + realm + this.#password) ? encodeLatin1OrUtf8 : encodeUtf8;
+    const { response, proof } = computeDigests(this.#hasher, login, encode);
     this.#proof = proof;
     return utf8.encode(
       `charset=utf-8,username="${escapeQuotes(this.#user)}",realm="${escapeQuotes(realm)}",` +
@@ -206,7 +208,7 @@ function computeDigests(
   encode: (text: string) => Uint8Array,
 ): { response: string; proof: string } {
   const md5 = (bytes: Uint8Array) => hasher.digest("MD5", bytes);
-  const secret = md5(encode(`${user}:${realm}:${password}`));
+  const secret = md5(concatBytes([`${user}:`, `${realm}:`, password].map(encode)));
   const rest = utf8.encode(
     `:${nonce}:${cnonce}${authorizationId === undefined ? "" : `:${authorizationId}`}`,
   );
@@ -237,9 +239,16 @@ function escapeQuotes(text: string): string {
   return text.replace(/["\\]/g, "\\$&");
 }
 
+function isLatin1(text: string): boolean {
+  return !/[^\0-\xff]/.test(text);
+}
+
+function encodeUtf8(text: string): Uint8Array {
+  return utf8.encode(text);
+}
+
 function encodeLatin1OrUtf8(text: string): Uint8Array {
-  if (/[^\0-\xff]/.test(text)) return utf8.encode(text);
-  return Uint8Array.from(text, (letter) => letter.charCodeAt(0));
+  return isLatin1(text) ? Uint8Array.from(text, (letter) => letter.charCodeAt(0)) : encodeUtf8(text);
 }
 
 function generateNonce(random: Random): string {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, mock, test } from "bun:test";
 import {
   clientRealm,
   DigestClient,
@@ -25,6 +25,7 @@ const passwords: Record<string, string> = {
   bob: "bob secret",
   qp: "qpsecret",
   zoë: "pässwörd",
+  zoé: "5€",
   'a"b\\': "x,y=z",
 };
 const server = (random: Random, realm: DigestRealm = clientRealm) =>
@@ -48,6 +49,37 @@ describe("a login as it went between Apache and its clients", () => {
     });
   });
 });
+
+test.each([
+  ["zoë", "pässwörd", "G4C5raMUA2tKr3Cm1NDIVTFhYxd//ATTpGu2dZ55", "1a421539a3899580e66b90cdedb43a27", ""],
+  ["ivan", "пароль", "YyFitjsmSV7b27VqeYJwddGLEvph8uuLjm9jIx1Z", "43ef7a1eb77a72ed8848726f285bb81f", ""],
+  [
+    "bob",
+    "bob secret",
+    "zPoNBPYNUztBoonxKc8vwEjN+1CGVWOpKFllArJ2",
+    "826912b8821961650c44c2d17bea2c05",
+    ',authzid="bob"',
+  ],
+  ["zoë", "5€", "HpG3hM77mrl1WaaMd8aMwBcXGKQ5fefZZXdhQp9g", "3b11f28d2731210683e3bdb61aa1c948", ""],
+])(
+  "the answer of Java's client for %s and the password %s is accepted",
+  (user, password, cnonce, hash, more) => {
+    const nonce = "xxI/CjSAWw/u6a6o2ND00L2u8hP7OOORElhvuslf";
+    const answer = `charset=utf-8,username="${user}",realm="zk-sasl-md5",nonce="${nonce}",nc=00000001,` +
+      `cnonce="${cnonce}",digest-uri="zookeeper/zk-sasl-md5",maxbuf=65536,response=${hash},qop=auth${more}`;
+    const one = new DigestServer(systemHasher, drawing(nonce), clientRealm, { [user]: password });
+    expect(one.verifyResponse(bytes(answer))).toMatchObject({ kind: "done", user });
+  },
+);
+
+test.each([["pässwörd", "latin1"], ["5€", "utf8"]] as const)(
+  "our client hashes zoë and %s as %s",
+  (password, encoding) => {
+    const digest = mock(systemHasher.digest);
+    new DigestClient({ digest }, seededRandom(1), clientRealm, "zoë", password).answer(bytes("nonce=a"));
+    expect(Buffer.from(digest.mock.calls[0][1]).toString(encoding)).toBe(`zoë:zk-sasl-md5:${password}`);
+  },
+);
 
 describe("client and server of ours", () => {
   const login = (user: string, password: string, realm = clientRealm) => {
@@ -85,13 +117,52 @@ test("an answer to another challenge, realm or service is refused", () => {
   });
 });
 
-test("a user who asks to act as another one is refused", () => {
-  const client = new DigestClient(systemHasher, seededRandom(2), clientRealm, "bob", "bob secret");
-  const answer = textOf(client.answer(server(seededRandom(1)).challenge())!);
-  expect(server(seededRandom(1)).verifyResponse(bytes(`${answer},authzid="qp"`))).toEqual({
-    kind: "refused",
-    reason: "user bob asks to act as qp",
-  });
+/** A login up to the client's right answer, which the server has not seen yet. */
+function beginLogin(clientSeed = 2) {
+  const one = server(seededRandom(1));
+  const client = new DigestClient(systemHasher, seededRandom(clientSeed), clientRealm, "bob", "bob secret");
+  one.step(client.first());
+  return { one, client, answer: textOf(client.answer(one.challenge())!) };
+}
+
+test.each([
+  [/$/, ',authzid="qp"', "user bob asks to act as qp"],
+  [/username="bob",/, "", "no user name"],
+  [/bob/, "toString", "no password is configured for user toString"],
+  [/^/, 'username="qp",', "a token that is not a DIGEST-MD5 response"],
+  [/qop=auth/, "qop=auth-int", "user bob: qop is not auth"],
+  [/nc=00000001/, "nc=00000002", "user bob: nc is not 00000001"],
+  [/zookeeper/, "imap", "user bob: digest-uri is not zookeeper/zk-sasl-md5"],
+  [/response=\w+,/, "", "user bob: wrong password"],
+  [/,qop/, "0,qop", "user bob: wrong password"],
+  [/\w,qop/, "x,qop", "user bob: wrong password"],
+  [/response=\w/, "response=x", "user bob: wrong password"],
+])("a right answer is refused if %p becomes %p", (from, to, reason) => {
+  const { one, answer } = beginLogin();
+  expect(one.step(bytes(answer.replace(from, to)))).toEqual({ kind: "refused", reason });
+});
+
+test("a challenge allows one guess", () => {
+  const { one, answer } = beginLogin();
+  one.step(bytes("guess"));
+  expect(one.step(bytes(answer))).toEqual({ kind: "refused", reason: "an unexpected token after the login" });
+});
+
+test.each([[4096, true], [4097, false]])("tokens of %d bytes are accepted: %p", (size, isAccepted) => {
+  const { one, client, answer } = beginLogin();
+  const pad = (text: string) => bytes(text.padEnd(size));
+  const { token: proof } = one.verifyResponse(bytes(answer)) as { token: Uint8Array };
+  expect(client.answer(pad(textOf(one.challenge()))) !== undefined).toBe(isAccepted);
+  expect(one.verifyResponse(pad(answer)).kind === "done").toBe(isAccepted);
+  expect(client.isValidServerProof(pad(textOf(proof)))).toBe(isAccepted);
+});
+
+test("a client takes no proof that was recorded at another login", () => {
+  const { one, answer } = beginLogin();
+  const { token: proof } = one.verifyResponse(bytes(answer)) as { token: Uint8Array };
+  expect(beginLogin(3).client.isValidServerProof(proof)).toBe(false);
+  const early = new DigestClient(systemHasher, seededRandom(2), clientRealm, "bob", "bob secret");
+  expect(early.isValidServerProof(proof)).toBe(false);
 });
 
 test("any input from a peer gives a verdict and no exception", () => {

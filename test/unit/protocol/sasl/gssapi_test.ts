@@ -51,6 +51,8 @@ class FakeContext implements GssContext {
 const exchanges: [client: [string, string][], server: [string, string][]][] = [
   [[["", "request"], ["proof", ""]], [["request", "proof"]]],
   [[["", "request"]], [["request", ""]]],
+  // The library may need more rounds, with an empty token among them.
+  [[["", "request"], ["more", ""], ["proof", ""]], [["request", "more"], ["", "proof"]]],
 ];
 
 test.each(exchanges)(
@@ -81,10 +83,12 @@ test("a server refuses passwords, forgeries, security layers and a second login"
   expect(server().step(bytes(""))).toMatchObject({ reason: expect.stringContaining("DIGEST-MD5") });
   expect(server().step(bytes("forged"))).toEqual({ kind: "refused", reason: "not genuine" });
   for (const choice of ["forged", "W\u0002", "W"]) {
-    const one = server();
+    const context = new FakeContext([["request", ""]]);
+    const one = new GssapiServer(context);
     expect(one.step(bytes("request")).kind).toBe("continue");
     expect(one.step(bytes(choice)).kind).toBe("refused");
-    expect(one.step(bytes("request")).kind).toBe("refused");
+    expect(one.step(bytes("W\u0001")).kind).toBe("refused");
+    expect(context.closedTimes).toBe(1);
   }
 });
 
@@ -114,6 +118,13 @@ test("a client leaves a server that it cannot trust", async () => {
   expect(await client.next(bytes("W\u0004"))).toEqual({ kind: "failed", reason: "demands a security layer" });
 });
 
+test("a client frees its context after a forgery, and names the server", async () => {
+  const context = new FakeContext([["proof", ""]]);
+  const client = new GssapiClient(context, "zookeeper/h");
+  await client.next(bytes("forged"));
+  expect([context.closedTimes, client.description]).toEqual([1, "Kerberos, server zookeeper/h"]);
+});
+
 test.each([
   [false, false, "ada/laptop@ZOON.TEST"],
   [true, false, "ada@ZOON.TEST"],
@@ -139,8 +150,9 @@ test.each([
     settings,
     () => new FakeContext([["request", ""]]),
   );
+  expect(auth.beginLogin().step(bytes("forged"))).toEqual({ kind: "refused", reason: "not genuine" });
   const login = auth.beginLogin();
-  login.step(bytes("request"));
+  expect(login.step(bytes("request")).kind).toBe("continue");
   const ids = [{ scheme: "sasl", id: user }, ...(user === "ada" ? [{ scheme: "super", id: "" }] : [])];
   expect(login.step(bytes("W\u0001"))).toEqual({ kind: "done", token: null, ids });
 });
