@@ -85,3 +85,11 @@ export function encodeCheckStat(writer: JuteWriter, path: string, version: numbe
   writer.int(version);
   encodeStat(writer, expected);
 }
+
+export function authBody(scheme: string | null, credential: string) {
+  return (body: JuteWriter) => {
+    body.int(0);
+    body.string(scheme);
+    body.string(credential);
+  };
+}

@@ -1,9 +1,9 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { Access } from "../../../src/auth/access.ts";
 import { DigestAuth } from "../../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../../src/auth/ip_auth.ts";
-import { type Acl, type AuthId, openAcl, Perms } from "../../../src/protocol/acl.ts";
+import { type Acl, type AuthId, findIdProblem, openAcl, Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 
 const digest = new DigestAuth(systemHasher, {
@@ -40,6 +40,14 @@ test("an id counts only in its own scheme", () => {
   expect(access.allows([acl("ip", "127.0.0.1")], Perms.read, [{ ...local, scheme: "digest" }])).toBe(false);
 });
 
+test.each(["sasl", "digest", "ip", "x509", "auth", null])(
+  "the id anyone lets nobody in by scheme %p",
+  (scheme) => {
+    expect(access.allows([acl(scheme, "anyone")], Perms.read, [bob, local])).toBe(false);
+    expect(access.resolveAcl([acl(scheme, "anyone")], [local])).toBe(ErrorCode.invalidACL);
+  },
+);
+
 describe("ip", () => {
   const ip = new IpAuth();
   test.each([
@@ -48,6 +56,8 @@ describe("ip", () => {
     ["10.1.2.3", "10.1.0.0/16", true],
     ["10.2.2.3", "10.1.0.0/16", false],
     ["10.1.2.3", "10.1.2.0/23", true],
+    ["10.1.3.3", "10.1.2.0/23", true],
+    ["10.1.0.3", "10.1.2.0/23", false],
     ["10.1.4.3", "10.1.2.0/23", false],
     ["10.1.2.3", "0.0.0.0/0", true],
     ["0:0:0:0:0:0:0:1", "::1", true],
@@ -63,11 +73,14 @@ describe("ip", () => {
     ["1.2.3.4/32", true],
     ["1.2.3.4/33", false],
     ["1.2.3", false],
+    ["1.2.3.255", true],
     ["1.2.3.256", false],
     ["::1/128", true],
     ["::1/129", false],
     ["1::2::3", false],
     ["1:2:3:4:5:6:7", false],
+    ["1:2:3::5:6:7:8", true],
+    ["1:2:3:4::5:6:7:8", false],
     ["1.2.3.4/x", false],
     ["host", false],
   ])("an ACL id %p is valid: %p", (id, valid) => expect(ip.isValidAclId(id)).toBe(valid));
@@ -104,6 +117,20 @@ describe("checking", () => {
     }
     expect(compared).toBe(2 * entries);
   });
+
+  test.each([[999, 0], [1000, 1]])(
+    "after %d other clients a long list is searched %d more times",
+    (others, searches) => {
+      const ip = new IpAuth();
+      const cached = new Access([ip], false);
+      const list = Array.from({ length: 65 }, () => acl("ip", "::/0"));
+      const ask = (client: number) => cached.allows(list, Perms.read, [{ scheme: "ip", id: `::${client}` }]);
+      for (let client = 0; client <= others; client++) ask(client);
+      const matches = spyOn(ip, "matches");
+      expect(ask(0)).toBe(true);
+      expect(matches).toHaveBeenCalledTimes(searches);
+    },
+  );
 
   test("an empty list and the super user are never refused", () => {
     expect(access.allows([], Perms.admin, [])).toBe(true);
@@ -150,7 +177,18 @@ describe("storing", () => {
     [[acl("world", "somebody")], ErrorCode.invalidACL],
     [[acl("world", null)], ErrorCode.marshallingError],
     [[acl("super", "x")], ErrorCode.invalidACL],
+    [[acl("digest", null)], ErrorCode.invalidACL],
     [[acl("digest", "nocolon")], ErrorCode.invalidACL],
     [[acl("ip", "nowhere")], ErrorCode.invalidACL],
   ])("%j is answered %p", (list, error) => expect(access.resolveAcl(list, [bob])).toBe(error));
+});
+
+test.each([
+  ["digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", true],
+  ["digest", "super:test", false],
+  ["x509", "CN=bob", true],
+  ["x509", "bob", false],
+  ["sasl", "bob", true],
+])("a client can have the id %s:%s: %p", (scheme, id, isPossible) => {
+  expect(findIdProblem({ scheme, id }) === undefined).toBe(isPossible);
 });

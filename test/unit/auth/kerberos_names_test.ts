@@ -12,7 +12,7 @@ const userOf = (principal: string, text = "DEFAULT", removes = all) =>
 test("only principals of the server's own realm lose it", () => {
   expect(userOf("bob@HERE")).toBe("bob");
   expect(userOf("bob/laptop@HERE")).toBe("bob");
-  for (const other of ["bob@OTHER.REALM", "super@HERE.OTHER", "bob/laptop@here"]) {
+  for (const other of ["bob@OTHER.REALM", "super@HERE.OTHER", "bob/laptop@here", "bob", "bob/a/b@HERE"]) {
     expect(userOf(other)).toBe(other);
   }
 });
@@ -26,6 +26,20 @@ describe("the rules of security.auth_to_local", () => {
     expect(userOf("bob@THIRD", rules)).toBe("bob@THIRD");
   });
 
+  test.each([
+    ["hbase@OTHER", "RULE:[2:$1](hbase)"],
+    ["hbase/node7@OTHER", "RULE:[1:$1](hbase)"],
+    ["hbase2@OTHER", "RULE:[1:$1](hbase|rm)"],
+    ["farm@OTHER", "RULE:[1:$1](hbase|rm)"],
+    ["eve/a/b@OTHER", "RULE:[1:guest]"],
+  ])("leave %s alone, which does not fit %s", (principal, rule) => {
+    expect(userOf(principal, rule)).toBe(principal);
+  });
+
+  test.each(["", "bob", "DEFAULT bob", "RULE:[1:$1](*)", "RULE:[1:$1]s/*//"])("cannot be %p", (text) => {
+    expect(authToLocal.schema().safeParse(text).success).toBe(false);
+  });
+
   test("replace once, or everywhere", () => {
     expect(userOf("a.b.c@X", "RULE:[1:$1]s/[.]/_/")).toBe("a_b.c");
     expect(userOf("a.b.c@X", "RULE:[1:$1]s/[.]/_/g")).toBe("a_b_c");
@@ -34,9 +48,11 @@ describe("the rules of security.auth_to_local", () => {
   test("leave host and realm where nothing removes them", () => {
     const removes = { removesHost: false, removesRealm: false };
     expect(userOf("hbase/node7@HERE", "RULE:[2:$1]s/hbase/db/", removes)).toBe("db/node7@HERE");
+    expect(userOf("bob@HERE", "DEFAULT", removes)).toBe("bob@HERE");
   });
 
   test("cannot make a principal of another one", () => {
     expect(userOf("eve@OTHER", "RULE:[1:$1@HERE]")).toBe("eve@OTHER");
+    expect(userOf("eve@OTHER", "RULE:[1:$1/host]")).toBe("eve@OTHER");
   });
 });

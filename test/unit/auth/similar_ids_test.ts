@@ -82,3 +82,7 @@ test("an ensemble accepts no name that is similar to its own", () => {
   const counts = { successes: new Counter(), failures: new Counter(), skips: new Counter() };
   expectOnly("prod", (name) => new EnsembleAuth(["prod"], counts).accepts(utf8.encode(name)));
 });
+
+test.each([["app", true], ["", false]])("the SASL id %p is valid in an ACL: %p", (id, isValid) => {
+  expect(access.provider("sasl")!.isValidAclId(id)).toBe(isValid);
+});

@@ -120,7 +120,20 @@ test("closing during the login ends the client at once", async () => {
 
 test("a login needs a name and a password", () => {
   const world = Object.assign(new FakeWorld(), { hasher: systemHasher });
-  expect(() => new Client(world, "h1", { sasl: { username: "", password: "x" } })).toThrow(BadArgumentsError);
+  for (const wrong of [{ username: "", password: "x" }, { password: "x" }, { username: "bob" }]) {
+    expect(() => new Client(world, "h1", { sasl: wrong as typeof sasl })).toThrow(BadArgumentsError);
+  }
+  expect(() => new Client(new FakeWorld(), "h1", { sasl })).toThrow("needs a hasher");
+});
+
+test.each([
+  [7, "a reply came with xid 7 during the login"],
+  [1, "the reply to the login cannot be decoded"],
+])("a server is left if its reply is only the xid %d", async (xid, reason) => {
+  const { world, server, client } = await begin();
+  server.connection.send((writer) => writer.int(xid));
+  await world.settle();
+  expect(client.connectionFailures).toContain(reason);
 });
 
 /** Takes the part of the npm package `kerberos`: marks what it wraps, and is done after one token. */
@@ -180,6 +193,14 @@ describe("by Kerberos", () => {
     await world.advance(2_000);
     await serveKerberos(all);
     expect(client.state).toBe("connected");
+  });
+
+  test("a server that replies twice to one token is left", async () => {
+    const { world, server, client } = await begin({ sasl: kerberosLogin(fakeKerberos) });
+    exchange(server.connection, () => bytes("W\u0001"));
+    server.connection.send((writer) => writer.int(1));
+    await world.settle();
+    expect(client.connectionFailures).toContain("a reply came with xid 1 during the login");
   });
 
   test("a server that replies before the client has sent anything is left", async () => {

@@ -3,6 +3,7 @@ import { limits } from "../../../src/base/limits.ts";
 import type { Logger } from "../../../src/base/log.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import type { QuorumSaslConfig } from "../../../src/config/quorum_sasl.ts";
+import type { EnsembleConfig } from "../../../src/config/server_config.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import {
   decodeQuorumAuth,
@@ -11,7 +12,11 @@ import {
 } from "../../../src/protocol/sasl/quorum_auth_packet.ts";
 import type { GssContext } from "../../../src/protocol/sasl/gssapi.ts";
 import { PeerLogins } from "../../../src/replication/peer_logins.ts";
+import type { ServingEnvironment } from "../../../src/server/environment.ts";
+import { MemberNetwork } from "../../../src/server/member/member_network.ts";
+import { emptyDisk } from "../../kit/databases.ts";
 import { bytes, handshake, openStation, portOf, text } from "../../kit/election_station.ts";
+import { makeEnvironment } from "../../kit/server_environment.ts";
 import { Raw, World } from "../../kit/world.ts";
 
 let world = new World();
@@ -60,13 +65,15 @@ test("a packet is read back, whatever the chunks; anything else is told apart by
   const packet = encodeQuorumAuth(QuorumAuthStatus.success, bytes("token"));
   expect(Buffer.from(packet).toString("hex")).toBe("5f2435013501edcc0000000100000005746f6b656e");
   for (let length = 0; length < packet.length; length++) {
-    expect(decodeQuorumAuth(packet.subarray(0, length))).toEqual({ kind: "more" });
+    expect(decodeQuorumAuth(packet.slice(0, length))).toEqual({ kind: "more" });
   }
   const result = decodeQuorumAuth(new Uint8Array([...packet, 1]));
   expect(result).toEqual({ kind: "packet", status: 1, token: bytes("token"), size: packet.length });
   expect(decodeQuorumAuth(new Uint8Array([0]))).toEqual({ kind: "other" });
-  new DataView(packet.buffer).setInt32(12, 1 << 30);
-  expect(decodeQuorumAuth(packet)).toMatchObject({ kind: "bad" });
+  for (const [length, kind] of [[65_536, "more"], [65_537, "bad"], [-1, "packet"]] as const) {
+    new DataView(packet.buffer).setInt32(12, length);
+    expect(decodeQuorumAuth(packet).kind).toBe(kind);
+  }
 });
 
 describe("on the election port", () => {
@@ -197,6 +204,10 @@ describe("on the quorum port", () => {
     const { heard, lines } = await meet(kerberos, kerberos, "ada@R");
     expect(heard).toEqual([]);
     expect(lines[0]).toContain("principal ada@R does not match the host of any server.N line (zk1, ZK2)");
+    for (const principal of ["zkquorum/zk3@R", "zkquorum/zk22@R", "zk2@R", "a/b/zk2@R"]) {
+      world = new World();
+      expect((await meet(kerberos, kerberos, principal)).heard).toEqual([]);
+    }
     // One has a password, the other expects a ticket.
     world = new World();
     expect((await meet(secured, kerberos, ticket.principal)).lines[0]).toContain(
@@ -223,6 +234,36 @@ describe("on the quorum port", () => {
     expect(server.lines).toHaveLength(1);
   });
 
+  test("tolerated failures are logged for a limited number of addresses", async () => {
+    const server = logins({ ...secured, demandsLogin: false });
+    await world.takes(2888);
+    const { socket } = await world.raw(2888);
+    const token = encodeQuorumAuth(QuorumAuthStatus.inProgress, bytes("nonsense"));
+    for (let count = 0; count <= limits.peerLoginsMax; count++) {
+      server.network.accept(socket, `host${count}`, () => new Raw(socket)).onData(
+        Buffer.concat([token, token]),
+      );
+    }
+    expect(server.lines).toHaveLength(limits.peerLoginsMax);
+  });
+
+  test("a member's network has the configured logins, and counts those that it refuses", async () => {
+    const open = (sasl?: QuorumSaslConfig) =>
+      new MemberNetwork(
+        makeEnvironment({ ...world, disk: emptyDisk(), seed: 1 }) as ServingEnvironment,
+        { sasl, electionHandshakeMs: 5000 } as EnsembleConfig,
+        () => [],
+      );
+    expect(open().refused).toBeUndefined();
+    const member = open(secured);
+    await member.withLogins.listen("", 2888, (socket) => new Raw(socket));
+    expect((await world.raw(2888, bytes("hello"))).closed).toBe(true);
+    const dialled = open(secured).withLogins.dial("leader", 2888, 5000, (socket) => new Raw(socket));
+    await world.settle();
+    expect(Bun.peek.status(dialled)).toBe("fulfilled");
+    expect(Object.fromEntries(member.refused!)).toEqual({ tls: 0, tls_limit: 0, login: 1 });
+  });
+
   test("a probe of the port, which ends without a word, is no failed login", async () => {
     const server = logins(secured);
     await server.network.listen("", 2888, (socket) => new Raw(socket));
@@ -234,6 +275,9 @@ describe("on the quorum port", () => {
   test("connections without a login are bounded in time and number, and so is the log", async () => {
     const server = logins(secured);
     await server.network.listen("", 2888, (socket) => new Raw(socket));
+    // A finished login takes no place.
+    void logins(secured).network.dial("leader", 2888, 5000, (socket) => new Raw(socket));
+    await world.settle();
     const peers: Raw[] = [];
     for (let count = 0; count < limits.peerLoginsMax + 10; count++) {
       peers.push(await world.raw(2888, new Uint8Array(0)));

@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import type { JuteWriter } from "../../../src/jute/writer.ts";
+import { openAcl, Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat, type Stat, statBytes } from "../../../src/protocol/stat.ts";
@@ -73,6 +74,24 @@ describe("a write of Keeper at a follower of an older leader", () => {
         expect(old.takeCodes().filter((one) => one > OpCode.multi), where).toEqual([]);
       }
     }
+  });
+
+  test.each(
+    [
+      ["read", "createIfNotExists", createBody("/a")],
+      ["create", "tryRemove", pathAndVersion("/a/none")],
+      ["delete", "checkNotExists", pathAndVersion("/a/none")],
+    ] as const,
+  )("needs no further permission, such as %s for %s", (lacking, op, body) => {
+    const old = new OldLeaderBench();
+    old.client.request(
+      1,
+      OpCode.create,
+      createBody("/a", 0, [{ ...openAcl[0], perms: Perms.all & ~Perms[lacking] }]),
+    );
+    old.client.request(2, OpCode.multi, multiBody([OpCode[op], body], [OpCode.create, createBody("/b")]));
+    old.settle();
+    expect(pathsIn(old.follower.tree)).toEqual(["/a", "/b"]);
   });
 
   test("ends the connection if a write that waited is too large for the leader, and cannot be answered in its turn", () => {

@@ -8,17 +8,14 @@ import { Perms } from "../../../src/protocol/acl.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { clientRealm, DigestClient } from "../../../src/protocol/sasl/digest_md5.ts";
 import { type BenchClient, createBody, HubBench, type Sent } from "../../kit/hub_bench.ts";
+import { authBody } from "../../kit/request_bodies.ts";
 
 const passwords = { ada: "secret" };
 
 /** Each logs a user in. @returns The replies and events from its last request on. */
 const logins: Record<string, (bench: HubBench, client: BenchClient, user: string) => Sent[]> = {
   digest(bench, client, user) {
-    client.request(Xid.auth, OpCode.auth, (body) => {
-      body.int(0);
-      body.string("digest");
-      body.string(`${user}:secret`);
-    });
+    client.request(Xid.auth, OpCode.auth, authBody("digest", `${user}:secret`));
     bench.settle();
     return client.take();
   },
@@ -60,12 +57,26 @@ test.each(Object.keys(logins))("a login by %s frees the withheld events that its
   const client = bench.session();
   client.request(Xid.setWatches, OpCode.setWatches, (body) => {
     body.longNumber(0);
-    for (const paths of [["/a"], [], []]) body.vector(paths, (writer, path) => writer.string(path));
+    for (const paths of [["/a"], [], ["/a"]]) body.vector(paths, (writer, path) => writer.string(path));
   });
   bench.settle();
   expect(client.take().map(({ xid }) => xid)).toEqual([Xid.setWatches]);
   expect(bench.watches.bytes).toBeGreaterThan(0);
   expect(logIn(client, "bob", "digest")).toBe(0);
-  expect(logIn(client, "ada")).toBe(1);
+  expect(logIn(client, "ada")).toBe(2);
+  expect(logIn(client, "carl", "digest")).toBe(0);
   expect(bench.watches.bytes).toBe(0);
+});
+
+test("a persistent watch drops the events that its client may not read", () => {
+  const bench = makeBenchWithSasl();
+  const [owner, client] = [bench.session(), bench.session()];
+  client.request(1, OpCode.addWatch, (body) => {
+    body.string("/a");
+    body.int(0);
+  });
+  logins.digest(bench, owner, "ada");
+  owner.request(2, OpCode.create, createBody("/a", 0, [{ perms: Perms.all, scheme: "auth", id: "" }]));
+  bench.settle();
+  expect(logins.digest(bench, client, "ada").map(({ xid }) => xid)).toEqual([1, Xid.auth]);
 });

@@ -2,10 +2,10 @@
  * @see apache/zookeeper StatsTrack.java, Quotas.java, DataTree.java (updateQuotaStat, setupQuota),
  *   ZooKeeperServer.java (checkQuota)
  */
-import { describe, expect, test } from "bun:test";
+import { describe, expect, mock, test } from "bun:test";
 import type { Logger } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { StatsTrack } from "../../../src/tree/stats_track.ts";
+import { isValidStatsText, StatsTrack } from "../../../src/tree/stats_track.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { Applier, create, makeTree, remove, setData, utf8 } from "../../kit/txns.ts";
 
@@ -29,9 +29,18 @@ describe("the text of limits and usage", () => {
     expect(track.toString()).toBe("count=-1,bytes=8=;byteHardLimit=1;countHardLimit=2");
     track.count = 7n;
     track.countHardLimit = 70n;
-    expect(track.toString()).toBe("count=7,bytes=8=;byteHardLimit=1;countHardLimit=70");
+    track.byteHardLimit = 9n;
+    expect(track.toString()).toBe("count=7,bytes=8=;byteHardLimit=9;countHardLimit=70");
     expect(new StatsTrack(track.toString()).toString()).toBe(track.toString());
   });
+
+  test.each([
+    ["count=1,bytes=-1=;byteHardLimit=2", true],
+    ["count==x", true],
+    ["count", false],
+    ["=1", false],
+    ["count=9223372036854775808", false],
+  ])("%p is valid: %p", (text, isValid) => expect(isValidStatsText(text)).toBe(isValid));
 
   test("is no limit if it cannot be read", () => {
     const junk = new StatsTrack("count=abc,bytes,=4,;;byteHardLimit=99999999999999999999;countHardLimit=1e3");
@@ -103,6 +112,57 @@ describe("quotas", () => {
     at.apply(setData("/zookeeper/quota/q/zookeeper_limits", "count=1,bytes=5", 1));
     expect(quotas.wouldExceedQuota("/q/b", 1, 9)).toBe(false);
     expect(warned.length).toBe(2);
+  });
+
+  test.each([
+    ["countHardLimit=0", 1, 0, true, 1],
+    ["byteHardLimit=0", 0, 1, true, 1],
+    ["count=0", 1, 0, false, 1],
+    ["countHardLimit=0", 0, 1, false, 0],
+    ["byteHardLimit=0", 1, 0, false, 0],
+    ["count=-1,bytes=-1", 1, 1, false, 0],
+  ])(
+    "over the limit %s, %d more znodes and %d more bytes are refused: %p",
+    (limits, znodes, bytes, isRefused, warnings) => {
+      const warn = mock();
+      const at = makeApplier({ ...silentLogger, warn });
+      at.apply(create("/q"));
+      addQuota(at, "/q", limits);
+      expect(at.tree.quotas.wouldExceedQuota("/q/a", znodes, bytes)).toBe(isRefused);
+      expect(warn).toHaveBeenCalledTimes(warnings);
+    },
+  );
+
+  test.each([
+    ["/zookeeper/quota/q/zookeeper_limits", [], []],
+    ["/zookeeper/quota/q/zookeeper_stats", ["/q"], []],
+    ["/zookeeper/quota/q/zookeeper_others", ["/q"], ["/q"]],
+    ["/elsewhere/quota/q/zookeeper_limits", ["/q"], ["/q"]],
+  ])("deleting %s leaves limits on %j, and usage of %j", (path, limited, listed) => {
+    const at = makeApplier();
+    const { quotas, store } = at.tree;
+    addQuota(at, "/q", "count=1");
+    for (const each of ["/elsewhere", "/elsewhere/quota", "/elsewhere/quota/q", path]) {
+      if (store.findPath(each) === noZnode) at.apply(create(each));
+    }
+    at.apply(remove(path));
+    const read = () => [[...quotas.paths], [...quotas.list()].map((each) => each.path)];
+    expect(read()).toEqual([limited, listed]);
+    quotas.clear();
+    expect(quotas.active).toBe(false);
+    quotas.rebuild();
+    expect(read()).toEqual([limited, listed]);
+  });
+
+  test("the usage follows each change, and is counted again after a snapshot was loaded", () => {
+    const at = makeApplier();
+    addQuota(at, "/q", "count=5");
+    expect(usageOf(at, "/q")).toBe("count=0,bytes=0");
+    for (const txn of [create("/q"), create("/q/a"), setData("/q", "123", 1), remove("/q/a")]) at.apply(txn);
+    expect(usageOf(at, "/q")).toBe("count=1,bytes=3");
+    at.apply(setData("/zookeeper/quota/q/zookeeper_stats", "count=9", 1));
+    at.tree.quotas.rebuild();
+    expect(usageOf(at, "/q")).toBe("count=1,bytes=3");
   });
 
   test("limits without a valid usage znode have no effect", () => {

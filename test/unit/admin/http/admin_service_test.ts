@@ -1,4 +1,6 @@
 import { describe, expect, test } from "bun:test";
+import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { Counter } from "../../../../src/metrics/counter.ts";
 import { SnapshotCommand, type SnapshotCommandHost } from "../../../../src/admin/http/snapshot_command.ts";
 import {
@@ -12,8 +14,14 @@ import {
   AdminService,
   type AdminServiceOptions,
 } from "../../../../src/admin/http/admin_service.ts";
+import { shedConnections } from "../../../../src/admin/http/shed_command.ts";
 import type { StatusView } from "../../../../src/admin/status_view.ts";
+import { startServer } from "../../../../src/server/server.ts";
+import { load } from "../../../kit/load_config.ts";
+import { MemoryDisk } from "../../../kit/memory_disk.ts";
+import { environmentWithDisk, stopOn } from "../../../kit/server_environment.ts";
 import { statusOf } from "../../../kit/status.ts";
+import { locateStore } from "../../../kit/tls_stores.ts";
 
 interface Question {
   readonly path: string;
@@ -22,6 +30,8 @@ interface Question {
   readonly headers?: Record<string, string>;
   readonly view?: Partial<StatusView>;
   readonly snapshots?: SnapshotCommandHost;
+  readonly hasCommands?: boolean;
+  readonly body?: string;
 }
 
 const superUser = { authorization: "digest super:secret" };
@@ -46,7 +56,9 @@ function restoreAccess(more: Partial<RestoreCommandHost> = {}): RestoreCommandHo
   return { ...snapshotAccess(), restore: () => Promise.resolve(9), ...more };
 }
 
-function ask({ path, method = "GET", query = {}, headers = {}, view = {}, snapshots }: Question): AdminReply {
+function send(question: Question, done: (reply: AdminReply) => void): void {
+  const { path, method = "GET", query = {}, headers = {}, view = {}, snapshots, hasCommands = true } =
+    question;
   let resets = 0;
   const admin: AdminServiceOptions = {
     status: (_word, done) => done(statusOf(view)),
@@ -56,14 +68,19 @@ function ask({ path, method = "GET", query = {}, headers = {}, view = {}, snapsh
     shedding: { ...snapshotAccess(), shed: (_percentage, done) => done(0) },
     commandPath: "/commands",
   };
-  let answer: AdminReply | undefined;
-  new AdminService({ admin }, true).answer({
+  new AdminService({ admin }, hasCommands).answer({
     method,
     path,
     parameter: (name) => query[name],
     header: (name) => headers[name],
-    body: null,
-  }, (reply) => answer = reply);
+    body: new Response(question.body).body,
+  }, done);
+}
+
+/** For questions that are answered at once. */
+function ask(question: Question): AdminReply {
+  let answer: AdminReply | undefined;
+  send(question, (reply) => answer = reply);
   return answer!;
 }
 
@@ -117,19 +134,61 @@ describe("/commands", () => {
     expect(errorOf(ask({ path: "/commands/stmk", query: { traceMask: "all" } }))).toContain("whole number");
   });
 
-  test("a page of another site cannot change anything", () => {
-    const headers = { "sec-fetch-site": "cross-site" };
-    expect(ask({ path: "/commands/stat_reset", headers }).status).toBe(403);
-    expect(ask({ path: "/commands/stat_reset", headers: { origin: "http://other", host: "zk1" } }).status)
-      .toBe(403);
-    expect(ask({ path: "/commands/stat_reset" }).status).toBe(200);
+  test.each([
+    [{}, 200],
+    [{ "sec-fetch-site": "cross-site" }, 403],
+    [{ "sec-fetch-site": "same-site" }, 403],
+    [{ "sec-fetch-site": "same-origin" }, 200],
+    [{ "sec-fetch-site": "none" }, 200],
+    [{ origin: "http://other", host: "zk1" }, 403],
+    [{ origin: "http://zk1:81", host: "zk1" }, 403],
+    [{ origin: "https://zk1", host: "zk1" }, 200],
+  ])("a page of another site cannot change anything: %j gets %d", (headers, status) => {
+    for (const name of ["stat_reset", "crst", "orst", "stmk"]) {
+      expect(ask({ path: `/commands/${name}`, headers }).status).toBe(status);
+    }
+    expect(ask({ path: "/commands/ruok", headers }).status).toBe(200);
   });
 
-  test("the list links to each command, and other methods are refused", () => {
+  test.each([
+    ["/metrics", "GET, HEAD"],
+    ["/commands/ruok", "GET, HEAD"],
+    ["/commands/stat_reset", "GET, HEAD, POST"],
+  ])("%s allows only %s", (path, allow) => {
+    const allowed = ["GET", "HEAD", "POST", "PUT"].filter((method) => ask({ path, method }).status === 200);
+    expect(allowed.join(", ")).toBe(allow);
+    expect(ask({ path, method: "PUT" })).toMatchObject({ status: 405, headers: { allow } });
+  });
+
+  test.each([
+    ["/commands", "Commands are served on admin.serverPort"],
+    ["/commands/snapshot", "Commands are served on admin.serverPort"],
+    ["/elsewhere", "There is nothing at /elsewhere"],
+  ])("the port for metrics does not serve %s", (path, text) => {
+    expect(ask({ path, headers: superUser, hasCommands: false }))
+      .toMatchObject({ status: 404, body: expect.stringContaining(text) });
+  });
+
+  test.each([
+    ["restore", "last_zxid"],
+    ["shed_connections", "connections_shed"],
+  ])("%s needs a POST by the super user, from no other site", async (name, field) => {
+    const run = async (method: string, headers: Record<string, string>) => {
+      const question = { path: `/commands/${name}`, method, headers, body: '{"percentage": 5}' };
+      const { status, body } = await new Promise<AdminReply>((done) => send(question, done));
+      return [status, body.includes(field)];
+    };
+    expect(await run("POST", superUser)).toEqual([200, true]);
+    expect(await run("GET", superUser)).toEqual([405, false]);
+    expect(await run("POST", {})).toEqual([401, false]);
+    expect(await run("POST", { ...superUser, "sec-fetch-site": "cross-site" })).toEqual([403, false]);
+  });
+
+  test("the list links to each command", () => {
     expect(ask({ path: "/commands" }).body).toStartWith(
       `<a href="/commands/configuration">configuration</a>\n<br/>\n`,
     );
-    expect(ask({ path: "/commands/ruok", method: "PUT" }).status).toBe(405);
+    expect(ask({ path: "/commands/" })).toEqual(ask({ path: "/commands" }));
     expect(ask({ path: "/elsewhere" }).status).toBe(404);
   });
 });
@@ -148,6 +207,14 @@ describe("/commands/snapshot", () => {
     expect(reply.stream?.byteLength).toBe(3);
   });
 
+  test("sends no tree that is not served, and marks one whose digest differs", () => {
+    expect(ask({ path, headers: superUser, view: { serving: false } }).stream).toBeUndefined();
+    const replies = [true, false].map((digestDiffers) =>
+      ask({ path, headers: superUser, view: { digestDiffers } })
+    );
+    expect(replies.map(({ headers }) => "digest_differs" in headers)).toEqual([true, false]);
+  });
+
   test("writes a file and sends only its figures if streaming is not true", () => {
     const reply = ask({ path: "/commands/snap", query: { streaming: "false" }, headers: superUser });
     expect(reply.headers).toMatchObject({ last_zxid: "0x20", snapshot_size: "4" });
@@ -163,7 +230,7 @@ describe("/commands/snapshot", () => {
     [{}, 401, "Auth info is missing for the command"],
     [{ authorization: "Basic c3VwZXI6c2VjcmV0" }, 401, "Not authenticated"],
     [{ authorization: "digest super:wrong" }, 403, "super user"],
-  ])("refuses others: %p", (headers, status, message) => {
+  ])("refuses others: %j", (headers, status, message) => {
     const reply = ask({ path, headers });
     expect(reply.status).toBe(status);
     expect(reply.stream).toBeUndefined();
@@ -186,6 +253,7 @@ describe("/commands/snapshot", () => {
       return status;
     };
     expect([0, 299, 300].map(statusAt)).toEqual([200, 429, 200]);
+    expect([busy.rateLimited.value, access.rateLimited.value]).toEqual([1, 1]);
   });
 });
 
@@ -217,6 +285,26 @@ describe("/commands/restore", () => {
       "only a standalone",
     );
   });
+});
+
+test("a server knows its super user by password or by certificate, also without TLS for clients", async () => {
+  const cfg = `dataDir=/data
+    DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=
+    X509AuthenticationProvider.superUser=CN=cli,O=Zoon`;
+  const disk = new MemoryDisk();
+  const server = await startServer(load({ cfg }).config, environmentWithDisk(disk));
+  const shed = async (authorization: string, store?: string) => {
+    const certificate = store ? new X509Certificate(readFileSync(locateStore(store))).raw : undefined;
+    const { body } = Response.json({ percentage: 5 });
+    return (await shedConnections(server.admin.shedding, { authorization, certificate }, body)).status;
+  };
+  expect(await shed("digest super:test")).toBe(200);
+  expect(await shed("digest super:guess")).toBe(403);
+  expect(await shed("x509", "client.pem")).toBe(200);
+  expect(await shed("x509", "server.pem")).toBe(403);
+  expect(await shed("x509 CN=cli,O=Zoon")).toBe(401);
+  expect(await shed("super", "client.pem")).toBe(401);
+  await stopOn(disk, server);
 });
 
 describe("probes", () => {

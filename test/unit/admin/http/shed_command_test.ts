@@ -42,3 +42,7 @@ test.each([
 ])("wrong body %# is refused", async (body, error) => {
   expect(await run(body)).toEqual({ status: 400, error: expect.stringContaining(error) });
 });
+
+test.each([[4096, 200], [4097, 400]])("a body of %d bytes gets %d", async (size, status) => {
+  expect((await run('{"percentage": 5}'.padEnd(size))).status).toBe(status);
+});

@@ -24,6 +24,7 @@ describe("the console answers", () => {
     // Another server on this machine.
     expect(statusOf("POST", { ...page, origin: "http://localhost:9090" })).toBe(403);
     expect(statusOf("POST", { host: "localhost:8080", "x-zoon-token": "secret" })).toBe(403);
+    expect(statusOf("HEAD", { host: page.host })).toBe(null);
     expect(statusOf("DELETE", page)).toBe(405);
   });
 
@@ -34,6 +35,9 @@ describe("the console answers", () => {
     expect(statusOf("GET", { host, authorization: basic("me:päss:word") }, withPassword)).toBe(null);
     for (const authorization of [basic("me:other"), basic("päss:word"), "Basic ", "Bearer x"]) {
       expect(statusOf("GET", { host, authorization }, withPassword)).toBe(401);
+    }
+    for (const [login, status] of [[":word", null], ["word", 401]] as const) {
+      expect(statusOf("GET", { host, authorization: basic(login) }, { password: "word" })).toBe(status);
     }
     expect(statusOf("GET", { host }, withPassword)).toBe(401);
   });

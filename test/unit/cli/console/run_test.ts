@@ -1,0 +1,105 @@
+/** Whom the console lets in and lets write, from its flags to its answers. */
+import { expect, spyOn, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ConsoleFlags } from "../../../../cli/console/flags.ts";
+import * as pageModule from "../../../../cli/console/page.ts";
+import { runConsole } from "../../../../cli/console/run.ts";
+import * as stopSignals from "../../../../cli/lib/kit/process/stop_signals.ts";
+import { Perms } from "../../../../mod.ts";
+import { BunNetwork } from "../../../../src/io/network/bun_network.ts";
+import { failure } from "../../../kit/failure.ts";
+import { collectPrinted } from "../../../kit/printed.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
+import { MemoryServer } from "../memory_server.ts";
+
+/** Starts a server on which only ann:right may read /ops. */
+async function listen() {
+  const server = new MemoryServer();
+  await using ann = await server.connect({ logins: ["ann:right"] });
+  await ann.create("/ops", "", { acl: [{ perms: Perms.read, scheme: "auth", id: "" }] });
+  return await new BunNetwork().listen("127.0.0.1", 0, (socket) => {
+    const events = server.hub.accept(socket);
+    return {
+      onData(bytes) {
+        events.onData(bytes);
+        server.settle();
+      },
+      onDrain: () => events.onDrain(),
+      onClose: (error) => events.onClose(error),
+    };
+  });
+}
+
+async function startConsole(flags: Partial<ConsoleFlags>) {
+  const listener = await listen();
+  const started = Promise.withResolvers<(reason: string) => void>();
+  using printed = collectPrinted();
+  using signals = spyOn(stopSignals, "onStopRequest");
+  signals.mockImplementation((_, stop) => started.resolve(stop));
+  // The real files need the bundler. Here each holds only the token.
+  using files = spyOn(pageModule, "PageFiles");
+  files.mockImplementation(function (token: string) {
+    return { answer: (path: string) => path.startsWith("/api/") ? null : new Response(token) };
+  } as never);
+  const server = `127.0.0.1:${listener.port}`;
+  const ended = runConsole({ server, host: "127.0.0.1", port: 0, sessionTimeout: 20_000, ...flags })
+    .finally(() => listener.close()).catch(started.reject);
+  const stop = await started.promise;
+  const { origin } = new URL(printed.out.split(" ")[0]);
+  const token = await (await fetch(origin, { headers: { accept: "text/html" } })).text();
+  return {
+    /** Sends a request as the page does: a POST if it has a body. @returns Its status. */
+    async ask(path: string, body?: object, more: Record<string, string> = {}) {
+      const headers = { origin, "x-zoon-token": token, ...more };
+      return (await fetch(origin + path, { method: body && "POST", body: JSON.stringify(body), headers }))
+        .status;
+    },
+    async [Symbol.asyncDispose]() {
+      stop("the test has ended");
+      await ended;
+    },
+  };
+}
+
+const create = { op: "create", path: "/a", data: "" };
+const logIn = (login: string) => ({ authorization: `Basic ${btoa(login)}` });
+
+test.each(
+  [
+    [undefined, [403, 403, 403, 404]],
+    // This console has neither a local ensemble nor logs.
+    [true, [200, 409, 409, 200]],
+  ] as const,
+)("with --write %p, changes are answered %j", async (write, statuses) => {
+  await using page = await startConsole({ write });
+  expect(await page.ask("/api/write", create, { "x-zoon-token": "guess" })).toBe(403);
+  expect(await page.ask("/", undefined, { host: "elsewhere.example" })).toBe(421);
+  expect([
+    await page.ask("/api/write", create),
+    await page.ask("/api/server", { action: "kill", node: 1 }),
+    await page.ask("/api/undelete?path=/a"),
+    await page.ask("/api/znode?path=/a"),
+  ]).toEqual([...statuses]);
+  expect(await page.ask("/api/watchers?path=/ops")).toBe(403);
+});
+
+test.each(["passwordFile", "login"])("with %s, a stranger gets only the page's files", async (flag) => {
+  const passwordFile = join(makeTempDir(), "password");
+  writeFileSync(passwordFile, "right\n");
+  await using page = await startConsole(flag === "login" ? { login: "/ops" } : { passwordFile });
+  using delay = spyOn(Bun, "sleep");
+  delay.mockResolvedValue();
+  const path = "/api/znode?path=/";
+  expect([await page.ask("/icon.svg"), await page.ask("/"), await page.ask(path)]).toEqual([200, 401, 401]);
+  expect(await page.ask(path, undefined, logIn("ann:right"))).toBe(200);
+  expect(await page.ask(path, undefined, logIn("ann:guess"))).toBe(401);
+  expect(delay.mock.calls.filter(([ms]) => ms === 500)).toHaveLength(1);
+});
+
+test.each([["/", "everybody may read it"], ["/none", "does not exist"]])(
+  "--login %s is refused: %s",
+  async (login, reason) => {
+    expect((await failure(startConsole({ login }))).message).toContain(reason);
+  },
+);
