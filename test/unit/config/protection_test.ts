@@ -76,6 +76,11 @@ test("a super user that nobody can be is named in the log", () => {
       "/jaas": 'Server { M required user_bob="x"; };',
     }),
   ).toEqual(["superUser: no user named eve can log in"]);
+  expect(warned("X509AuthenticationProvider.superUser=CN=admin\n")).toEqual([]);
+  const kerberos = { "/jaas": 'Server { Krb5LoginModule required principal="zookeeper/h@R"; };' };
+  const users = "java.security.auth.login.config=/jaas\nsuperUser=bob@R\nsuperUser.1=eve\n";
+  expect(warned(users, kerberos)).toEqual(["superUser: no user named eve can log in"]);
+  expect(warned(`${users}kerberos.removeRealmFromPrincipal=true\n`, kerberos)).toEqual([]);
 });
 
 describe("an unknown key below a prefix that guards access", () => {
@@ -184,7 +189,7 @@ describe("TLS for clients", () => {
     const list = "ssl.crl.location=/revoked.pem\n";
     expect([list, `ssl.crl=true\n${list}`, `ssl.crl=false\n${list}`, ""].map(pathOf))
       .toEqual(["/revoked.pem", "/revoked.pem", undefined, undefined]);
-    expect(refusal({ cfg: `${tls}ssl.crl=true\n` })).toContain("add ssl.crl.location=FILE");
+    expect(refusal({ cfg: `${tls}ssl.crl=true\n` })).toMatch(/has ssl.crl=true .* add ssl.crl.location=FILE/);
   });
 
   test("takes the default of ssl.crl from Java's flag, as Apache 3.10 does", () => {
@@ -201,6 +206,18 @@ describe("TLS for clients", () => {
     expect(refusal({ cfg: minimal + enforced })).toContain("asks for scheme x509, which is not available");
     const tls = `secureClientPort=2281\n${store}ssl.trustStore.location=/t.pem\n`;
     expect(load({ cfg: minimal + tls + enforced }).config.auth.enforcedSchemes).toEqual(["x509"]);
+    expect(refusal({ cfg: `${minimal}${tls}${enforced}ssl.clientAuth=none` })).toContain("not available");
+  });
+
+  test.each([
+    ["ssl.protocol=TLSv1.2", { versions: ["TLSv1.2"] }],
+    ["ssl.protocol=TLSv1.2\nssl.enabledProtocols=TLSv1.3", { versions: ["TLSv1.3"] }],
+    ["ssl.clientAuth=none", { trustStore: undefined }],
+    ["ssl.keyStore.passwordPath=/p", { keyStore: { passwordPath: "/p" } }],
+    ["ssl.keyStore.passwordPath=", { keyStore: { passwordPath: undefined } }],
+  ])("obeys %j", (lines, expected) => {
+    const cfg = `${minimal}secureClientPort=2281\n${store}ssl.trustStore.location=/t.pem\n${lines}`;
+    expect(load({ cfg }).config.tls).toMatchObject(expected);
   });
 
   test("has its keys named if no port speaks it", () => {
@@ -266,6 +283,53 @@ describe("TLS between servers", () => {
   });
 });
 
+describe("TLS on the ports for HTTP", () => {
+  const stores = (prefix: string) => `${prefix}keyStore.location=/k\n${prefix}trustStore.location=/t\n`;
+  const metrics =
+    `${minimal}metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n`;
+
+  test.each([
+    [["forceHttps"], false, "none", 0],
+    [["forceHttps", "needClientAuth"], false, "need", 0],
+    [["portUnification"], true, "none", 0],
+    [["portUnification", "needClientAuth"], true, "need", 1],
+  ])(
+    "with the admin keys %j takes plain text: %p; certificates: %s",
+    (keys, takesPlain, clientAuth, warnings) => {
+      const cfg = minimal + keys.map((key) => `admin.${key}=true\n`).join("");
+      expect(refusal({ cfg })).toContain(`admin.${keys[0]}=true needs this server's key`);
+      const { config, notices } = load({ cfg: cfg + stores("ssl.quorum.") });
+      const trustStore = clientAuth === "none" ? undefined : { path: "/t" };
+      expect(config.http.admin!.tls).toMatchObject({ takesPlain, clientAuth, trustStore });
+      expect(notices.filter(({ fields }) => fields.key === "admin.needClientAuth")).toHaveLength(warnings);
+    },
+  );
+
+  test.each([
+    [[], false, "need", undefined],
+    [["httpPort=7000"], true, "need", undefined],
+    [["httpPort=7001"], false, "need", 7001],
+    [["httpPort=0", "httpsPort=0"], false, "need", 0],
+    [["ssl.need.client.auth=false"], false, "want", undefined],
+    [
+      ["ssl.need.client.auth=false", "ssl.want.client.auth=false", "ssl.trustStore.location="],
+      false,
+      "none",
+      undefined,
+    ],
+  ])(
+    "with the metrics keys %j takes plain text: %p; certificates: %s",
+    (keys, takesPlain, clientAuth, plainPort) => {
+      const lines = ["httpsPort=7000", ...keys].map((key) => `metricsProvider.${key}\n`).join("");
+      // This flag does not apply to the metrics port.
+      const environment = { JVMFLAGS: "-Dcom.sun.net.ssl.checkRevocation=true" };
+      const { http } = load({ cfg: metrics + stores("metricsProvider.ssl.") + lines, environment }).config;
+      expect(http.secureMetrics!.tls).toMatchObject({ takesPlain, clientAuth });
+      expect(http.metrics?.port).toBe(plainPort);
+    },
+  );
+});
+
 describe("logins by SASL", () => {
   const jaas = 'Server { DigestLoginModule required user_bob="secret" user_super="top"; };';
   const cfg = (lines: string) => `${minimal}java.security.auth.login.config=/jaas.conf\n${lines}`;
@@ -285,9 +349,19 @@ describe("logins by SASL", () => {
     expect(config.settings["SASLAuthenticationProvider.superPassword"]).toBe("***");
   });
 
+  test("can be enforced, unlike a scheme that is off", () => {
+    const files = { "/jaas.conf": jaas };
+    const enforce = cfg(
+      "DigestAuthenticationProvider.enabled=false\nenforce.auth.enabled=true\nenforce.auth.schemes=",
+    );
+    expect(load({ cfg: `${enforce}sasl`, files }).config.auth.enforcedSchemes).toEqual(["sasl"]);
+    expect(refusal({ cfg: `${enforce}digest`, files })).toContain("digest, which is not available");
+  });
+
   test("are off with a file for clients alone, unless they are demanded", () => {
     const files = { "/jaas.conf": "Client { M required; };" };
     expect(load({ cfg: cfg(""), files }).config.auth.sasl).toBeUndefined();
+    expect(refusal({ cfg: cfg("sasl.serverconfig=Own"), files })).toContain("needs a section Own");
     expect(refusal({ cfg: cfg("sessionRequireClientSASLAuth=true\n"), files })).toContain(
       "needs a section Server, which is missing from /jaas.conf",
     );
@@ -329,6 +403,7 @@ describe("logins between servers", () => {
     load({ cfg: ensemble + lines, files: { "/jaas.conf": text }, serverId: 1 }).config.ensemble?.sasl;
   const problem = (lines: string, text = server + learner) =>
     refusal({ cfg: ensemble + lines, files: { "/jaas.conf": text }, serverId: 1 });
+  const kerberos = 'Krb5LoginModule required principal="zkquorum/a@R";';
   const enable = "quorum.auth.enableSasl=true\n";
   const learnerRequires = "quorum.auth.learnerRequireSasl=true\n";
   const serverRequires = "quorum.auth.serverRequireSasl=true\n";
@@ -376,7 +451,7 @@ describe("logins between servers", () => {
       "zoo.cfg:9: quorum.auth.learnerRequireSasl=true needs quorum.auth.enableSasl=true",
     ],
     [enable + serverRequires, undefined, "serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true"],
-    [enable, server, "needs a section QuorumLearner, which is missing from /jaas.conf"],
+    [enable, server, "enableSasl=true needs a section QuorumLearner, which is missing from /jaas.conf"],
     [enable, learner, "needs a section QuorumServer, which is missing from /jaas.conf"],
     [enable, `${learner}QuorumServer { M required; };`, "/jaas.conf: section QuorumServer has no user"],
     [
@@ -386,7 +461,10 @@ describe("logins between servers", () => {
     ],
     [enable, `${learner}QuorumServer { Krb5LoginModule required; };`, 'QuorumServer has no principal="'],
     [`${enable}fips-mode=true\n`, undefined, "fips-mode=true forbids SASL password logins"],
-  ])("stop the start if something is missing: %s", (lines, text, message) => {
+    [`${enable}fips-mode=true\n`, `${learner}QuorumServer { ${kerberos} };`, "forbids SASL password logins"],
+    [`${enable}fips-mode=true\n`, `${server}QuorumLearner { ${kerberos} };`, "forbids SASL password logins"],
+    [`${enable}quorum.auth.server.saslLoginContext=S\n`, undefined, "saslLoginContext=S needs a section S"],
+  ])("stop the start if something is missing: %j", (lines, text, message) => {
     expect(problem(lines, text)).toContain(message);
     expect(problem(lines, text)).not.toContain("secret");
   });

@@ -10,6 +10,7 @@ import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { prepareTlsPeerNetwork } from "../../../src/io/network/peer_network.ts";
+import { PeerIdentities } from "../../../src/io/tls/peer_identities.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { until } from "../../kit/wait.ts";
 import { networkSuite } from "./network_suite.ts";
@@ -230,6 +231,32 @@ describe("the names in a server's certificate", () => {
       "it is for localhost, 127.0.0.1, but the server.N line has zk1",
     );
   });
+
+  test.each([
+    ["plain.pem", true, false, "the server.N line has zk1"],
+    ["plain.pem", false, true, "the server.N line has zk1"],
+    ["plain.pem", false, false, "none"],
+    ["chain_for_clients.pem", false, false, "does not allow server authentication"],
+  ])(
+    "of its own %s, with checks of servers %p and of callers %p, have the problem: %s",
+    async (name, checksNames, checksCallers, reason) => {
+      const config = configOf({ keyStore: file(name), checksNames, checksCallers });
+      const found = await new PeerIdentities(config, silentLogger).findProblem(
+        ["zk1"],
+        () => Promise.resolve([]),
+      );
+      expect(found?.reason ?? "none").toContain(reason);
+    },
+  );
+
+  test.each([["ERR_TLS_CERT_ALTNAME_INVALID", true], ["CERT_HAS_EXPIRED", false]])(
+    "can make up for the error %s: %p",
+    (code, isAccepted) => {
+      const error = Object.assign(new Error(code), { code });
+      const dialled = { host: "zk2.example", address: "127.0.0.1" };
+      expect(names([]).findDialledPeerProblem(certificate, error, dialled) === undefined).toBe(isAccepted);
+    },
+  );
 
   test("are those of a member, or of the address that it comes from", async () => {
     const from = "10.0.0.7";

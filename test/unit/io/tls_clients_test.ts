@@ -1,5 +1,6 @@
 /** Clients that are refused although their certificate is valid: it is revoked, or for another machine. */
 import { beforeAll, expect, test } from "bun:test";
+import { X509Certificate } from "node:crypto";
 import { slowTest } from "../../kit/quick_run.ts";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -92,6 +93,20 @@ test("a revoked certificate is refused", async () => {
   expect(served).toEqual(["ada"]);
   expect(refused).toEqual([expect.stringContaining("certificate of CN=bob")]);
   expect(refused[0]).toEndWith("certificate revoked");
+});
+
+test("a connection ends if its certificate was revoked during the handshake", () => {
+  const identity = new TlsIdentity(configOf(pathOf("revoked")), silentLogger);
+  const closed: string[] = [];
+  for (const name of ["ada", "bob"]) {
+    const connection = {
+      certificate: new X509Certificate(readFileSync(pathOf(name))).raw,
+      trackIn: (open: Set<unknown>) => void open.add(connection),
+      destroy: () => closed.push(name),
+    };
+    identity.watch(connection as never);
+  }
+  expect(closed).toEqual(["bob"]);
 });
 
 slowTest("connections end once a newer list revokes their certificates", async () => {

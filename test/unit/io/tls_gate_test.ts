@@ -1,10 +1,10 @@
 /** Ports that speak TLS, with the stores of `test/unit/tls/stores`. */
-import { afterEach, describe, expect, test } from "bun:test";
+import { afterEach, describe, expect, mock, spyOn, test } from "bun:test";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { connect as connectTls, type ConnectionOptions } from "node:tls";
 import { X509Certificate } from "node:crypto";
-import { cpSync, readFileSync } from "node:fs";
+import { appendFileSync, cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LogFields } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -13,8 +13,11 @@ import { ConfigError } from "../../../src/config/config_error.ts";
 import type { TlsConfig } from "../../../src/config/tls_config.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
+import { socketHandlers } from "../../../src/io/network/bun_socket.ts";
 import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
+import { TlsGate, type TlsGateOptions } from "../../../src/io/tls/tls_gate.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
+import { probeName } from "../../../src/protocol/port_probe.ts";
 import { readSubject } from "../../../src/tls/certificate.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { slowTest } from "../../kit/quick_run.ts";
@@ -51,7 +54,8 @@ async function serveEcho(config: TlsConfig, use: TlsUse = "required") {
     ...silentLogger,
     warn: (_message: string, fields: LogFields = {}) => void refused.push(fields),
   };
-  const network = new BunNetwork({ tls: { identity: new TlsIdentity(config, logger), logger } });
+  const identity = new TlsIdentity(config, logger);
+  const network = new BunNetwork({ tls: { identity, logger, checksClientHosts: config.checksClientHosts } });
   const listener = await network.listen(
     "127.0.0.1",
     0,
@@ -63,7 +67,7 @@ async function serveEcho(config: TlsConfig, use: TlsUse = "required") {
     use,
   );
   listeners.push(listener);
-  return { port: listener.port, served, refused, counts: network.handshakes };
+  return { port: listener.port, identity, served, refused, counts: network.handshakes };
 }
 
 /** Sends a text and half-closes. @returns All that comes back until the end. */
@@ -140,8 +144,74 @@ describe("a port with TLS", () => {
     const both = await serveEcho(configOf(), "optional");
     expect(await exchange(both.port, "ruok")).toBe("ruok");
     expect(await exchange(both.port, "hello", client)).toBe("hello");
+    expect(both.counts.pending).toBe(0);
     expect(both.served).toEqual([undefined, "CN=cli,O=Zoon"]);
   });
+
+  test("with want checks no host or revocation of a client without a certificate", async () => {
+    const revokedPath = locateStore("chain_issuing_crl.pem");
+    const { port } = await serveEcho(configOf({ clientAuth: "want", checksClientHosts: true, revokedPath }));
+    expect(await exchange(port, "hello", {})).toBe("hello");
+  });
+
+  test.each([[4096, 1], [4097, 0]])(
+    "after %d bytes during the check of a name serves %d clients",
+    async (size, count) => {
+      const { port, identity, served } = await serveEcho(configOf({ checksClientHosts: true }));
+      const lookup = Promise.withResolvers<undefined>();
+      spyOn(identity, "findClientHostProblem").mockReturnValue(lookup.promise);
+      const { data } = socketHandlers;
+      using arrival = spyOn(socketHandlers, "data");
+      arrival.mockImplementation((socket, bytes) => {
+        data(socket, bytes);
+        if (Buffer.from(bytes).includes("last bytes")) lookup.resolve(undefined);
+      });
+      const socket = connectTls({ host: "127.0.0.1", port, ca: pem("ca.pem"), ...client }).on(
+        "error",
+        () => {},
+      );
+      socket.write("last bytes".padStart(size));
+      await new Promise((done) => socket.on("data", done).on("close", done));
+      socket.destroy();
+      expect(served).toHaveLength(count);
+    },
+  );
+
+  test("does not count the refusal of a probe, unless that shows a certificate", async () => {
+    const { port, served, counts } = await serveEcho(configOf());
+    await exchange(port, probeName);
+    expect(counts.failed).toBe(0);
+    const options = { host: "127.0.0.1", port, servername: probeName, rejectUnauthorized: false, ...foreign };
+    await new Promise((done) => connectTls(options).on("error", () => {}).on("close", done).resume());
+    expect([served, counts.failed]).toEqual([[], 1]);
+  });
+
+  test("logs one refusal a second, with the number of the others", async () => {
+    const { port, refused } = await serveEcho(configOf());
+    using now = spyOn(performance, "now");
+    for (const ms of [0, 999, 1000, 2000]) {
+      now.mockReturnValue(ms);
+      await exchange(port, "ruok");
+    }
+    expect(refused.map(({ othersSince = "none" }) => othersSince)).toEqual(["none", 1, "none"]);
+  });
+
+  test.each([["clients", 2000, 2000], ["servers", 256, 0]])(
+    "for %s has room for %d handshakes, and then closes number %d",
+    (kind, room, loser) => {
+      using timers = spyOn(globalThis, "setTimeout");
+      timers.mockReturnValue(0 as never);
+      const warn = mock();
+      const counts = { pending: 0, failed: 0, exceeded: 0 };
+      const peers = kind === "servers" ? {} : undefined;
+      const gate = new TlsGate({ counts, peers, logger: { warn } } as unknown as TlsGateOptions);
+      const closed: number[] = [];
+      for (let at = 0; at <= room; at++) {
+        gate.open({ terminate: () => closed.push(at) } as never, "10.0.0.1", 1);
+      }
+      expect([closed, counts.pending, warn.mock.calls.length]).toEqual([[loser], room, 1]);
+    },
+  );
 
   test("closes a connection that ends before its first byte, and logs nothing", async () => {
     const { port, refused, counts } = await serveEcho(configOf());
@@ -213,6 +283,25 @@ describe("a server's certificate", () => {
     await Bun.sleep(1100);
     expect(identity.options).not.toBe(first);
   });
+
+  test.each(["keyStore", "trustStore"] as const)(
+    "is read again a second after its %s has changed",
+    (store) => {
+      using now = spyOn(performance, "now");
+      now.mockReturnValue(0);
+      const path = join(makeTempDir(), "store.pem");
+      cpSync(locateStore("foreign.pem"), path);
+      const identity = new TlsIdentity(configOf({ [store]: file(path) }), silentLogger);
+      let { options } = identity;
+      const isNewAt = (ms: number) => {
+        now.mockReturnValue(ms);
+        return options !== (options = identity.options);
+      };
+      expect(isNewAt(1000)).toBe(false);
+      appendFileSync(path, "\n");
+      expect([1999, 2000, 3000].map(isNewAt)).toEqual([false, true, false]);
+    },
+  );
 
   slowTest("is named in the log 30, 7 and 1 days before it expires", async () => {
     const expiresMs = Date.parse(new X509Certificate(pem("server.pem")).validTo);

@@ -1,11 +1,14 @@
 import { describe, expect, test } from "bun:test";
+import { parseDynamicConfigVersion } from "../../../src/quorum/config_files.ts";
 import { Hierarchical } from "../../../src/quorum/hierarchical.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import {
   findMember,
+  findPlaintextMembers,
   formatMembership,
   haveSameQuorumAddresses,
   makeQuorum,
+  mayBeSameQuorumAddresses,
   normalizeHost,
   votersOf,
   weightOf,
@@ -75,6 +78,10 @@ describe("membershipText()", () => {
     ]);
   });
 
+  test("keeps the order of one host's addresses", () => {
+    expect(formatMembership(membershipOf("server.1=a:3:4|a:1:2"))).toStartWith("server.1=a:3:4|a:1:2:");
+  });
+
   test("puts IPv6 addresses in brackets, and several addresses in the order of their hosts", () => {
     const several = membershipOf("server.1=zk:1:2|[fe80::2]:3:4|alpha:5:6:observer;[::]:7", "server.2=b:1:2");
     expect(formatMembership(several).split("\n")[0]).toBe(
@@ -112,3 +119,29 @@ test("quorum addresses are the same whatever their order and the other ports", (
   expect(isSame("[0:0:0:0:0:0:0:1]:3:9|A:1:8;7")).toBe(true);
   for (const other of ["a:1:2", "a:3:4|[::1]:1:2", "b:1:2|[::1]:3:4"]) expect(isSame(other)).toBe(false);
 });
+
+test.each([
+  ["zk1:1:3", true],
+  ["0.0.0.0:1:2", true],
+  ["zk1:3:2", false],
+  ["10.0.0.2:1:2", false],
+  ["[::2]:1:2", false],
+])("%s may be another spelling of the quorum address 10.0.0.1:1: %p", (line, mayBe) => {
+  const [one, other] = membershipOf("server.1=10.0.0.1:1:2", `server.2=${line}`).servers;
+  expect(mayBeSameQuorumAddresses(one, other)).toBe(mayBe);
+});
+
+test.each([[";;6", [1]], [";5;6", []]])(
+  "beside a member with the client ports %s, %j lack TLS by mistake",
+  (ports, ids) => {
+    const members = findPlaintextMembers(membershipOf("server.1=a:1:2;5", `server.2=b:1:2${ports}`));
+    expect(members.map(({ id }) => id)).toEqual(ids);
+  },
+);
+
+test.each([["zoo.cfg.dynamic.1a", 0x1a], ["zoo.cfg.dynamic", 0]])(
+  "the file %s has version %d",
+  (name, version) => {
+    expect(parseDynamicConfigVersion(name)).toBe(version);
+  },
+);

@@ -100,6 +100,19 @@ describe("parseMembershipText()", () => {
       ],
       ["server.1=a\\u0000:1:2", "server.1=a\u0000:1:2 must have hosts without blanks"],
       ["server.1=a\\ud800:1:2", "server.1=a\ud800:1:2 must have hosts without blanks"],
+      ["server.1=a:1:65535", null],
+      ["server.1=a:1:65536", "server.1=a:1:65536 must have ports"],
+      ["server.1=a:x:2", "server.1=a:x:2 must have ports"],
+      ["server.1=a:-1:2", "server.1=a:-1:2 must have ports"],
+      ["server.1=a:1:2;0;0", null],
+      ["server.1=a:1:2;5;5", "server.1=a:1:2;5;5 must have different ports for clients"],
+      ["server.1=a:1:2;b:4:5", "server.1=a:1:2;b:4:5 must look like"],
+      ["server.1=[::1]11:2", "server.1=[::1]11:2 must look like"],
+      ["server.1=a:1:2:participant|b:1:2:participant", null],
+      [
+        "server.1=a:1:2:observer|b:1:2:participant",
+        "server.1=a:1:2:observer|b:1:2:participant must give all its addresses",
+      ],
       ["server.1=\\u12", "line 1: \\u must be followed by four hexadecimal digits"],
     ] as const
   ) {

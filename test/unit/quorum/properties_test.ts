@@ -161,3 +161,7 @@ test("nonsense is read, or refused with its line", () => {
 slowTest("a line may go on over half a million lines", () => {
   expect(parse("a\\\n".repeat(500_000))["a".repeat(500_000)]).toBe("");
 });
+
+test("a repeated key takes the place of its last line", () => {
+  expect([...parseProperties("a=1\nb=2\na=3").keys()]).toEqual(["b", "a"]);
+});

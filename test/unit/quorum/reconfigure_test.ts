@@ -273,3 +273,7 @@ describe("ports for clients with TLS", () => {
     expect(refusal({ cfg: `${cfg}secureClientPort=2282\n`, serverId: 1 })).toContain("disagrees");
   });
 });
+
+test("a port with TLS counts as the client port of a joining server", () => {
+  expect(linesAfter({ joining: "server.4=d:1:2;;6" })).toContain("server.4=d:1:2:participant;;0.0.0.0:6");
+});
