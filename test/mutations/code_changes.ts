@@ -61,7 +61,9 @@ function* changeNode(node: ts.Node): Generator<CodeChange> {
     yield* [forceValue("guard", node, false), forceValue("guard", node, true)];
   }
   const [outer, own] = [readOperator(parent), readOperator(node)];
-  if ((outer === "&&" || outer === "||") && own !== outer && node.getText() !== outer) {
+  const isOperand = (outer === "&&" || outer === "||") && own !== outer && node.getText() !== outer;
+  // In `tls && { ca }` the object is the result, and no condition.
+  if (isOperand && !ts.isObjectLiteralExpression(node) && !ts.isNewExpression(node)) {
     yield forceValue("clause", node, outer === "&&");
   }
   if (ts.isBinaryExpression(node) && own in movedBoundaries) {

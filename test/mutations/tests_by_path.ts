@@ -10,7 +10,10 @@ const e2e = (...names: string[]) => names.map((name) => `test/e2e/${name}_test.t
 const unit = (...folders: string[]) => folders.map((folder) => `test/unit/${folder}/`);
 const ofRequests = unit("pipeline", "tree", "serving");
 const unitFiles = (...names: string[]) => names.map((name) => `test/unit/${name}_test.ts`);
-const ofLogins = [...unit("auth", "protocol/sasl"), ...unitFiles("config/protection", "serving/client_hub")];
+const ofLogins = [
+  ...unit("auth", "protocol/sasl"),
+  ...unitFiles("serving/client_login", "serving/client_hub"),
+];
 const ofTls = ioTests("trust_anchors", "tls_clients", "tls_gate", "peer_tls");
 const flagTables = e2e("client_flags", "data_flags", "server_flags");
 const ofShell = e2e("shell_subtree", "shell_slips", "shell", "shell_script", "import", "plan_properties");
@@ -34,7 +37,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/admin/": [...unit("admin"), ...e2e("http")],
   "src/tls/": [...unit("tls"), ...ofTls],
   "src/config/": unit("config", "auth"),
-  "src/protocol/": unit("protocol", "pipeline", "serving", "replication"),
+  "src/protocol/": unit("protocol", "auth", "pipeline", "serving", "replication"),
   "src/base/": unit("base", "auth", "tls", "io"),
   "src/workers/": [...unit("workers"), ...e2e("workers")],
   "src/recipes/": unit("recipes"),
@@ -54,15 +57,21 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/io/network/send_queue": ioTests("bun_network"),
   "src/io/network/bun_socket": ioTests("bun_network"),
   "src/io/network/bun_network": ioTests("bun_network_failures", "bun_network", "peer_tls"),
+  "src/io/network/peer_network": ioTests("peer_tls"),
   "src/io/network/node_network": ioTests("node_dial", "node_network", "node_network_tls", "trust_anchors"),
   "src/io/log_sink": ioTests("thread_pool"),
   "src/io/system_lock": [],
   "src/io/network/cuttable_network": [],
   "src/io/tls/": ofTls,
-  "src/io/network/http": [...ioTests("http_listener"), "test/e2e/http_test.ts", "test/e2e/https_test.ts"],
+  "src/io/network/http": [
+    ...ioTests("http_listener", "http_ports"),
+    "test/e2e/http_test.ts",
+    "test/e2e/https_test.ts",
+  ],
   "src/io/workers/": ["test/e2e/workers_test.ts"],
   "src/io/gssapi": ["test/unit/protocol/sasl/gssapi_test.ts"],
   "src/io/": ["test/unit/io/", "test/e2e/binary_test.ts"],
+  "src/pipeline/plain_multi": unitFiles("replication/translated_writes"),
   "src/pipeline/": [...ofRequests, "test/conformance/", "standalone"],
   "src/tree/": [...ofRequests, ...unit("storage"), "test/conformance/", "standalone"],
   "src/client/": unit("client", "recipes", "cli/shell", "cli/lib/subtrees"),

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { LineError } from "../../../src/base/text.ts";
-import { parseJaas } from "../../../src/config/jaas.ts";
+import { findKerberosSection, findLoginUser, parseJaas, resolveJaasPath } from "../../../src/config/jaas.ts";
 import { seededRandom } from "../../../src/base/random.ts";
+import { readPasswords } from "../../../src/config/jaas_file.ts";
 import { countCases } from "../../kit/quick_run.ts";
 
 test("sections, modules and options are read as Java reads them", () => {
@@ -92,4 +93,29 @@ test("a string has Java's escapes, as Java 17 reads them", () => {
     .raw`S { M required a="\101\60\7x" b="\477\400\1234" c="\a\b\f\v\n\r\t\q\8" d="\\x\"y\0"; };`;
   const [{ options }] = parseJaas(text).get("S")!;
   expect([...options.values()]).toEqual(["A0\x07x", "'7 0S4", "\x07\b\f\v\n\r\tq8", '\\x"y\0']);
+});
+
+const readModules = (options: string) => parseJaas(`S { Krb5LoginModule required ${options}; };`).get("S")!;
+
+test.each(['password="p"', 'username="" password="p"', 'username="u"'])("%s is no login", (options) => {
+  expect(findLoginUser(readModules(options))).toHaveProperty("problem");
+});
+
+test("only options that begin with user_ are users, and a keytab needs useKeyTab", () => {
+  const modules = readModules('debug=true keyTab="/k" user_bob="secret"');
+  expect(readPasswords(modules)).toEqual({ bob: "secret" });
+  expect(findKerberosSection(modules)!.keyTab).toBeUndefined();
+});
+
+test.each([["/a%20b", "/a%20b"], ["file:/a%20b", "/a b"]])("the file %s has the path %s", (named, path) => {
+  expect(resolveJaasPath(named, () => undefined)).toBe(path);
+});
+
+test("a misplaced password is not repeated, and one in quotes is never a sign", () => {
+  expect(() => readModules('user_bob "secret"')).toThrow("found something else");
+  expect(() => readModules('user_bob "=" "secret"')).toThrow(LineError);
+});
+
+test("a file over 1 MiB is refused", () => {
+  expect(() => parseJaas(" ".repeat(2 ** 20 + 1))).toThrow("longer than");
 });

@@ -1,7 +1,7 @@
 /** The network between servers that speak TLS to each other, with the stores of `test/unit/tls/stores`. */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { afterEach, describe, expect, test } from "bun:test";
+import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import type { LogFields } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { Listener, Network, Socket } from "../../../src/base/network.ts";
@@ -11,6 +11,7 @@ import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.t
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { prepareTlsPeerNetwork } from "../../../src/io/network/peer_network.ts";
 import { PeerIdentities } from "../../../src/io/tls/peer_identities.ts";
+import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { until } from "../../kit/wait.ts";
 import { networkSuite } from "./network_suite.ts";
@@ -120,6 +121,14 @@ describe("two servers with TLS", () => {
       expect(await ended(1)).toEqual(["hello"]);
     },
   );
+
+  test("both watch for the revocation of the other's certificate", async () => {
+    using watch = spyOn(TlsIdentity.prototype, "watch");
+    const { port, ended } = await listen(server().network);
+    await say(server().network, port);
+    await ended(1);
+    expect(watch).toHaveBeenCalledTimes(2);
+  });
 
   test("take a certificate for clients only if their own stores have a single usage", async () => {
     const accepting = { keyStore: file("chain_server.pem"), trustStore: file("chain_root.pem") };

@@ -254,6 +254,15 @@ describe("a port with TLS", () => {
     expect(await exchange(port, "hello", client)).toBe("hello");
   });
 
+  test.each([["AES256", "hello"], ["AES128", ""]])(
+    "with a list of cipher suites answers %s with %p",
+    async (ciphers, reply) => {
+      const cipherSuites = ["RSA", "ECDSA"].map((key) => `TLS_ECDHE_${key}_WITH_AES_256_GCM_SHA384`);
+      const { port } = await serveEcho(configOf({ versions: ["TLSv1.2"], cipherSuites }));
+      expect(await exchange(port, "hello", { ...client, ciphers })).toBe(reply);
+    },
+  );
+
   test("speaks the configured versions only", async () => {
     const { port } = await serveEcho(configOf({ versions: ["TLSv1.3"] }));
     const oldest = { ...client, maxVersion: 0x303 } as Bun.TLSOptions;
@@ -340,6 +349,9 @@ describe("a server's certificate", () => {
         { keyStore: { ...file(locateStore("encrypted.pem")), password: "x" } },
         "password",
       ],
+      ["a missing password file", {
+        keyStore: { ...file(locateStore("keytool.p12")), passwordPath: "/none" },
+      }, "passwordPath cannot be read"],
       ["a key store without a key", { keyStore: file(locateStore("ca.pem")) }, "has no private key"],
       [
         "an unknown cipher",

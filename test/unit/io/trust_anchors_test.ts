@@ -3,7 +3,7 @@
  * OpenSSL: a root authority signed an issuing one, which signed a server and a client. `three_keys.p12` is
  * from keytool.
  */
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,6 +16,7 @@ import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { storeCrypto } from "../../../src/io/tls/store_crypto.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
+import { buildCertificateChain } from "../../../src/tls/chain.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
@@ -118,6 +119,23 @@ describe("of several keys in a store, a server takes", () => {
     expect(new X509Certificate(chooseKey(withoutRenewed, endMs).own).subject).toBe("CN=client");
   });
 
+  test("another one while it runs, once the first has expired", () => {
+    using monotonic = spyOn(performance, "now");
+    using wall = spyOn(Date, "now");
+    const endMs = Date.parse(new X509Certificate(keys[0].chain[0]).validTo);
+    monotonic.mockReturnValue(0);
+    wall.mockReturnValue(endMs - 1);
+    const identity = new TlsIdentity(settingsOf("three_keys.p12", "ca.pem"), silentLogger);
+    const { options } = identity;
+    monotonic.mockReturnValue(1000);
+    wall.mockReturnValue(endMs);
+    expect(identity.options).not.toBe(options);
+  });
+
+  test("none that lacks its certificate", () => {
+    expect(() => chooseKey([{ ...keys[0], chain: keys[1].chain }], 0)).toThrow("no certificate for its key");
+  });
+
   test("the certificate that is valid, if its key has several", () => {
     const { keys } = readStore(readFileSync(locateStore("renewed_certificate.pem")), "", storeCrypto);
     const certificates = keys[0].chain;
@@ -145,6 +163,24 @@ test("a server that connects must not show a certificate for clients only, whate
     expect(await problemOf("chain_for_clients.pem", checksCallers)).toContain("is for clients only");
     // It names no use at all.
     expect(await problemOf("chain_server.pem", checksCallers)).toBeUndefined();
+  }
+});
+
+test("a trust store without a certificate stops the start, or the system's authorities would count", () => {
+  const path = join(makeTempDir(), "key.pem");
+  writeFileSync(path, parsePemBlocks(textOf("plain.pem")).find(({ label }) => label.endsWith("KEY"))!.text);
+  const settings = {
+    ...settingsOf("chain_server.pem", "ca.pem"),
+    trustStore: { ...storeOf("ca.pem"), path },
+  };
+  expect(() => new TlsIdentity(settings, silentLogger)).toThrow("has no CA certificate");
+});
+
+test("a chain goes from a certificate to its root, and leaves other certificates out", () => {
+  const [own, issuing, root, foreign] = ["chain_own_server", "chain_issuing", "chain_root", "foreign"]
+    .map((name) => new X509Certificate(textOf(`${name}.pem`)).raw);
+  for (const others of [[root, issuing], [foreign, root, own, issuing]]) {
+    expect(buildCertificateChain(own, others)).toEqual([own, issuing, root]);
   }
 });
 

@@ -73,6 +73,13 @@ test.each(
   expect(bench.prepare(OpCode.setData, setDataBody(path, "x"))).toBe(ErrorCode.noAuth);
 });
 
+test.each(["/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config", "a", "/a\0"])(
+  "nobody may delete %j",
+  (path) => {
+    expect(new PipelineBench().prepare(OpCode.delete, pathAndVersion(path))).toBe(ErrorCode.badArguments);
+  },
+);
+
 test("removeRecursive obeys a pending ACL inside the subtree", () => {
   const bench = benchWith(every);
   bench.create("/a/b/c");

@@ -12,6 +12,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { AuthId } from "../../../src/protocol/acl.ts";
 import {
   decodeLearnerInfo,
+  idsFitPacket,
   type PacketHandler,
   packetName,
   PacketSplitter,
@@ -417,3 +418,20 @@ describe("a learner's introduction", () => {
     }
   });
 });
+
+test.each([
+  [limits.authIdsMax, 1, true],
+  [limits.authIdsMax + 1, 1, false],
+  [1, limits.authIdBytesMax / 3, true],
+  [1, limits.authIdBytesMax / 3 + 1, false],
+])(
+  "%d ids of %d characters fit into a packet, for its sender and its receiver: %p",
+  (count, length, fits) => {
+    const ids = new Array<AuthId>(count).fill({ scheme: "", id: "€".repeat(length) });
+    const packet = written((out) => {
+      out.raw(hex("00000003 0000000000000000 ffffffff"));
+      out.vector(ids, (_, { scheme, id }) => [scheme, id].forEach((text) => out.string(text)));
+    });
+    expect([idsFitPacket(ids), linesOf(packet)[0].startsWith("ACK")]).toEqual([fits, fits]);
+  },
+);

@@ -1,7 +1,7 @@
 /** Each side of a login between servers, against a peer that does what a row says. */
 import { expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
-import { ignoringEvents, type Socket, type SocketEvents } from "../../../src/base/network.ts";
+import type { Socket, SocketEvents } from "../../../src/base/network.ts";
 import type { LoginExchange, MechanismStep } from "../../../src/protocol/sasl/mechanism.ts";
 import { encodeQuorumAuth, QuorumAuthStatus } from "../../../src/protocol/sasl/quorum_auth_packet.ts";
 import {
@@ -25,8 +25,8 @@ const inputs = {
   hello: bytes("hello"),
 };
 
-/** The peer sends an input or closes, the KDC issues a ticket or refuses, or a number of ms pass. */
-type Step = keyof typeof inputs | "close" | "ticket" | "no ticket" | number;
+/** The peer sends an input, reads or closes, the KDC issues a ticket or refuses, or a number of ms pass. */
+type Step = keyof typeof inputs | "read" | "close" | "ticket" | "no ticket" | number;
 type Row = [steps: Step[], events: string];
 
 /** One side of a login, with a limit of 1000 ms. */
@@ -46,7 +46,11 @@ class Side {
   readonly end: IncomingLoginEnd = {
     done: () => {
       this.#events.push("done");
-      return { ...ignoringEvents, onData: (data) => this.#events.push(`passes on ${data.length} bytes`) };
+      return {
+        onDrain: () => this.#events.push("drained"),
+        onClose: () => this.#events.push("closed"),
+        onData: (data) => this.#events.push(`passes on ${data.length} bytes`),
+      };
     },
     failed: (reason) => this.#events.push(reason.split(/[;,]/)[0]),
     tolerated: () => this.#events.push("tolerated"),
@@ -57,6 +61,7 @@ class Side {
   async play(login: SocketEvents, steps: readonly Step[]): Promise<string> {
     for (const step of steps) {
       if (typeof step === "number") await this.world.pass(step);
+      else if (step === "read") login.onDrain();
       else if (step === "close") login.onClose(null);
       else if (step === "ticket") this.ticket.resolve(bytes("ticket"));
       else if (step === "no ticket") this.ticket.reject(new Error("no ticket"));
@@ -101,7 +106,8 @@ test.each<Row>([
   [["hello"], "done, passes on 5 bytes"],
   [["wrong"], "status -1, tolerated, done"],
   [[250], "done"],
-  [["close"], "done"],
+  [["close"], "done, closed"],
+  [[250, "read", "close"], "done, drained, closed"],
   [["begin", "hello"], "status 0, did not finish its login"],
   [["begin", 2000], "status 0, did not log in within 1000 ms"],
 ])("a server that requires no login gets %j: %s", async (steps, events) => {

@@ -264,6 +264,19 @@ describe("on the quorum port", () => {
     expect(Object.fromEntries(member.refused!)).toEqual({ tls: 0, tls_limit: 0, login: 1 });
   });
 
+  test("no login follows a greeting that gives the connection up", async () => {
+    const raws = await world.takes(2888);
+    const dialled = logins(secured).network.dial(
+      "leader",
+      2888,
+      5000,
+      (socket) => new Raw(socket),
+      () => false,
+    );
+    await world.settle();
+    expect([Bun.peek.status(dialled), raws[0].hex]).toEqual(["fulfilled", ""]);
+  });
+
   test("a probe of the port, which ends without a word, is no failed login", async () => {
     const server = logins(secured);
     await server.network.listen("", 2888, (socket) => new Raw(socket));

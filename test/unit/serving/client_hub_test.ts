@@ -61,12 +61,18 @@ describe("a session", () => {
     expect(first.ended).toBe(true);
   });
 
-  test("is refused to a client with a wrong password, without disturbing its owner", () => {
+  test.each<[string, (right: Uint8Array) => Uint8Array]>([
+    ["empty", () => new Uint8Array()],
+    ["too short", (right) => right.slice(0, -1)],
+    ["too long", (right) => Uint8Array.of(...right, 0)],
+    ["wrong in its first byte", (right) => right.with(0, right[0] ^ 1)],
+    ["wrong in its last byte", (right) => right.with(15, right[15] ^ 1)],
+  ])("is refused to a client whose password is %s, without disturbing its owner", (_, change) => {
     const bench = new HubBench();
     const owner = bench.session();
     const [session] = [...bench.tree.sessions.keys()];
     const stranger = bench.open();
-    stranger.connect({ sessionId: session });
+    stranger.connect({ sessionId: session, password: change(sessionPassword(session)) });
     bench.settle();
     expect(connectAnswer(stranger.takeFrames()[0])).toMatchObject({ sessionId: 0n, timeoutMs: 0 });
     expect(stranger.ended).toBe(true);

@@ -1,6 +1,7 @@
 /** Logins on the client port, from the keys of zoo.cfg to the replies. */
 import { expect, test } from "bun:test";
 import { Access } from "../../../src/auth/access.ts";
+import type { SaslAuth } from "../../../src/auth/sasl/sasl_auth.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import type { JuteWriter } from "../../../src/jute/writer.ts";
@@ -9,6 +10,7 @@ import { Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { clientRealm, DigestClient } from "../../../src/protocol/sasl/digest_md5.ts";
+import type { GssContext } from "../../../src/protocol/sasl/gssapi.ts";
 import { makeAuthProviders } from "../../../src/server/auth_providers.ts";
 import type { Connection } from "../../../src/serving/connection.ts";
 import { emptyDisk } from "../../kit/databases.ts";
@@ -25,9 +27,9 @@ const files = {
 const sasl = "java.security.auth.login.config=/passwords";
 const enforced = ["enforce.auth.enabled=true", "enforce.auth.schemes=digest"];
 
-function makeProviders(lines: readonly string[]) {
+function makeProviders(lines: readonly string[], kerberos?: () => () => GssContext) {
   const { config } = load({ cfg: ["dataDir=/data", ...lines].join("\n"), files });
-  return makeAuthProviders(config, environmentWithDisk(emptyDisk()), new ServerMetrics());
+  return makeAuthProviders(config, { ...environmentWithDisk(emptyDisk()), kerberos }, new ServerMetrics());
 }
 
 /** Opens a session at a server with SASL and these lines of zoo.cfg. */
@@ -59,8 +61,11 @@ test.each([
   expect(makeProviders(lines).map(({ scheme }) => scheme).join(" ")).toBe(schemes);
 });
 
-test("Kerberos without its library is an error, and no login by password", () => {
-  expect(() => makeProviders(["java.security.auth.login.config=/kerberos"])).toThrow("not available");
+test("Kerberos needs its library, and allows no login by password", () => {
+  const lines = ["java.security.auth.login.config=/kerberos"];
+  expect(() => makeProviders(lines)).toThrow("not available");
+  const provider = makeProviders(lines, () => () => ({ close() {} }) as GssContext).at(-1) as SaslAuth;
+  expect(provider.beginLogin().step(new Uint8Array()).kind).toBe("refused");
 });
 
 test.each(["unknown", "sasl", "x509", "world", "super", null])(

@@ -45,6 +45,14 @@ function makeBenchWithSasl(): HubBench {
   return new HubBench([], 1, [1], new Access(providers, false));
 }
 
+/** Sets watches on data, existence and children, as a client does that has seen nothing. */
+function restoreWatches(client: BenchClient, paths: readonly string[]): void {
+  client.request(Xid.setWatches, OpCode.setWatches, (body) => {
+    body.longNumber(0);
+    for (let kind = 0; kind < 3; kind++) body.vector(paths, (writer, path) => writer.string(path));
+  });
+}
+
 test.each(Object.keys(logins))("a login by %s frees the withheld events that its user may read", (scheme) => {
   const bench = makeBenchWithSasl();
   const logIn = (client: BenchClient, user: string, by = scheme) =>
@@ -55,15 +63,12 @@ test.each(Object.keys(logins))("a login by %s frees the withheld events that its
   bench.settle();
 
   const client = bench.session();
-  client.request(Xid.setWatches, OpCode.setWatches, (body) => {
-    body.longNumber(0);
-    for (const paths of [["/a"], [], ["/a"]]) body.vector(paths, (writer, path) => writer.string(path));
-  });
+  restoreWatches(client, ["/a"]);
   bench.settle();
   expect(client.take().map(({ xid }) => xid)).toEqual([Xid.setWatches]);
   expect(bench.watches.bytes).toBeGreaterThan(0);
   expect(logIn(client, "bob", "digest")).toBe(0);
-  expect(logIn(client, "ada")).toBe(2);
+  expect(logIn(client, "ada")).toBe(3);
   expect(logIn(client, "carl", "digest")).toBe(0);
   expect(bench.watches.bytes).toBe(0);
 });
@@ -71,6 +76,7 @@ test.each(Object.keys(logins))("a login by %s frees the withheld events that its
 test("a persistent watch drops the events that its client may not read", () => {
   const bench = makeBenchWithSasl();
   const [owner, client] = [bench.session(), bench.session()];
+  restoreWatches(client, []);
   client.request(1, OpCode.addWatch, (body) => {
     body.string("/a");
     body.int(0);
@@ -78,5 +84,5 @@ test("a persistent watch drops the events that its client may not read", () => {
   logins.digest(bench, owner, "ada");
   owner.request(2, OpCode.create, createBody("/a", 0, [{ perms: Perms.all, scheme: "auth", id: "" }]));
   bench.settle();
-  expect(logins.digest(bench, client, "ada").map(({ xid }) => xid)).toEqual([1, Xid.auth]);
+  expect(logins.digest(bench, client, "ada").map(({ xid }) => xid)).toEqual([Xid.setWatches, 1, Xid.auth]);
 });

@@ -27,6 +27,20 @@ describe("the subject of a certificate", () => {
     }
   });
 
+  test("is found without a version field, and refused if it or a part of it is missing", () => {
+    const empty = der(Tag.sequence);
+    const read = (...subject: Uint8Array[]) =>
+      readSubject(der(Tag.sequence, der(Tag.sequence, empty, empty, empty, empty, ...subject)));
+    const commonName = (...value: Uint8Array[]) =>
+      der(
+        Tag.sequence,
+        der(Tag.set, der(Tag.sequence, der(Tag.objectId, Uint8Array.of(0x55, 4, 3)), ...value)),
+      );
+    expect(read(commonName(der(Tag.utf8String, Buffer.from("ada"))))).toBe("CN=ada");
+    expect(() => read(commonName())).toThrow(DerError);
+    expect(() => read()).toThrow(DerError);
+  });
+
   test("throws nothing but a DerError, however the certificate is damaged", () => {
     const random = seededRandom(11);
     for (const name of ["server.pem", "odd_names.pem"]) {

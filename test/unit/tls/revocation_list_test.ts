@@ -32,7 +32,12 @@ const bytesOf = (text: string) => new TextEncoder().encode(text);
 describe("readRevocationLists()", () => {
   test("finds all lists of a file, and when newer ones are due", async () => {
     // From 2050 on a certificate's times have another type.
-    const dates = [new Date("2030-02-03T04:05:06Z"), new Date("2051-01-01T00:00:00Z"), undefined];
+    const dates = [
+      new Date("1999-01-01T00:00:00Z"),
+      new Date("2030-02-03T04:05:06Z"),
+      new Date("2051-01-01T00:00:00Z"),
+      undefined,
+    ];
     const lists = await Promise.all(dates.map((date) => listUntil(date)));
     const file = lists.map((der) => toPem("X509 CRL", der)).join("some words\n");
     expect(readRevocationLists(bytesOf(file)).map(({ nextUpdateMs }) => nextUpdateMs)).toEqual(
@@ -43,6 +48,9 @@ describe("readRevocationLists()", () => {
   test("refuses a file without one, and a damaged one", async () => {
     expect(() => readRevocationLists(bytesOf("-----BEGIN CERTIFICATE-----"))).toThrow("no list");
     const list = await listUntil(undefined);
+    const dated = Buffer.from(await listUntil(new Date("2030-02-03T04:05:06Z")));
+    dated.write("x", dated.indexOf("300203"));
+    expect(() => readRevocationLists(dated)).toThrow("damaged");
     expect(() => readRevocationLists(list.subarray(0, 40))).toThrow("damaged");
     expect(() => readRevocationLists(bytesOf(toPem("X509 CRL", Uint8Array.of(0x30, 0))))).toThrow("damaged");
   });

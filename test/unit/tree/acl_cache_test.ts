@@ -51,3 +51,20 @@ test("an ACL is decoded once, and again after very many others were read", () =>
   expect(acls.get(key)).not.toBe(first);
   expect(acls.get(key)).toEqual(ipAcl);
 });
+
+test("ACLs with the same checksum stay apart, and each lives as long as a znode has it", () => {
+  // These two words have the same CRC-32.
+  const [one, other] = ["plumless", "buckeroo"].map((id) => [{ perms: 31, scheme: "sasl", id }]);
+  const acls = new AclCache();
+  const { bytes, start, end } = encoded(one);
+  const growth = acls.computeGrowth(bytes, start, end);
+  expect([one, other, one].map((acl) => acls.intern(acl))).toEqual([1, 2, 1]);
+  expect([acls.bytes, acls.computeGrowth(bytes, start, end)]).toEqual([2 * growth, 0]);
+  acls.release(1);
+  expect([acls.get(1), acls.get(2)]).toEqual([one, other]);
+  acls.release(1);
+  expect([acls.size, acls.bytes]).toEqual([1, growth]);
+  expect([one, other].map((acl) => acls.intern(acl))).toEqual([3, 2]);
+  acls.clear();
+  expect(acls.bytes).toBe(0);
+});

@@ -5,6 +5,7 @@
 import { describe, expect, mock, test } from "bun:test";
 import type { Logger } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
+import { isValidQuotaWrite, Quotas } from "../../../src/tree/quotas.ts";
 import { isValidStatsText, StatsTrack } from "../../../src/tree/stats_track.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { Applier, create, makeTree, remove, setData, utf8 } from "../../kit/txns.ts";
@@ -91,6 +92,7 @@ describe("quotas", () => {
     at.apply(remove("/a/zookeeper_limits"));
     at.apply(remove("/zookeeper/zookeeper_limits"));
     expect([...at.tree.quotas.paths]).toEqual(["/b"]);
+    expect(isValidQuotaWrite("/zookeeper/quotas/zookeeper_limits", "junk")).toBe(true);
   });
 
   test("hard limits refuse what would go beyond them, soft ones only warn", () => {
@@ -161,9 +163,24 @@ describe("quotas", () => {
     for (const txn of [create("/q"), create("/q/a"), setData("/q", "123", 1), remove("/q/a")]) at.apply(txn);
     expect(usageOf(at, "/q")).toBe("count=1,bytes=3");
     at.apply(setData("/zookeeper/quota/q/zookeeper_stats", "count=9", 1));
+    at.apply(create("/zookeeper/quota/q/zookeeper_other"));
+    expect(usageOf(at, "/q")).toBe("count=9");
     at.tree.quotas.rebuild();
     expect(usageOf(at, "/q")).toBe("count=1,bytes=3");
   });
+
+  test.each([["zookeeper_stats", 2], ["other", 0]])(
+    "with a znode %s, the usage is announced and written %d times",
+    (name, writes) => {
+      const at = makeApplier();
+      for (const path of ["", "/zookeeper_limits", `/${name}`]) at.apply(create(`/zookeeper/quota/q${path}`));
+      const beforeWrite = mock();
+      const quotas = new Quotas(at.tree.store, silentLogger, beforeWrite);
+      quotas.rebuild();
+      quotas.addUsage("/q", 1, 1);
+      expect(beforeWrite).toHaveBeenCalledTimes(writes);
+    },
+  );
 
   test("limits without a valid usage znode have no effect", () => {
     const at = makeApplier();

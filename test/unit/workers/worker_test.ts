@@ -158,6 +158,15 @@ describe("the main process", () => {
 });
 
 describe("four-letter words", () => {
+  test("that are not in the whitelist have no effect on any process", async () => {
+    const group = await Group.start(1, ["4lw.commands.whitelist=srvr"]);
+    await (await group.session(1)).get("/");
+    const countReceived = async () => Number(/Received: (\d+)/.exec(await group.ask(0, "srvr"))![1]);
+    const before = await countReceived();
+    expect(await group.ask(0, "srst")).toContain("not in the whitelist");
+    expect(await countReceived()).toBe(before + 2);
+  });
+
   test("tell of the whole server, whichever process is asked", async () => {
     const group = await Group.start(2);
     for (const index of [0, 1, 1, 2]) {

@@ -42,6 +42,15 @@ test("an empty ACL and the super user are never refused", async () => {
   expect((await readPastRights(client, {}))(acls.closed)).toBe(true);
 });
 
+test("a server without whoAmI gives no further rights, and a closed session is an error", async () => {
+  const client = await new MemoryServer().connect();
+  await client.close();
+  const error = await failure(readPastRights(client, {}));
+  await using other = await new MemoryServer().connect();
+  spyOn(other, "whoAmI").mockRejectedValue(error);
+  expect(Object.values(acls).map(await readPastRights(other, {}))).toEqual([true, false]);
+});
+
 /**
  * A server with the znodes /open and /closed, which are older than its logs.
  *

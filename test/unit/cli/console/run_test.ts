@@ -2,9 +2,13 @@
 import { expect, spyOn, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { SiteOptions } from "../../../../cli/console/console_site.ts";
 import type { ConsoleFlags } from "../../../../cli/console/flags.ts";
 import * as pageModule from "../../../../cli/console/page.ts";
 import { runConsole } from "../../../../cli/console/run.ts";
+import { openSites } from "../../../../cli/console/sites.ts";
+import * as session from "../../../../cli/lib/kit/connect/session.ts";
+import { wrongUsage } from "../../../../cli/lib/kit/errors.ts";
 import * as stopSignals from "../../../../cli/lib/kit/process/stop_signals.ts";
 import { Perms } from "../../../../mod.ts";
 import { BunNetwork } from "../../../../src/io/network/bun_network.ts";
@@ -72,9 +76,10 @@ test.each(
     [true, [200, 409, 409, 200]],
   ] as const,
 )("with --write %p, changes are answered %j", async (write, statuses) => {
-  await using page = await startConsole({ write });
+  await using page = await startConsole({ write, hostName: ["zk.example"] });
   expect(await page.ask("/api/write", create, { "x-zoon-token": "guess" })).toBe(403);
   expect(await page.ask("/", undefined, { host: "elsewhere.example" })).toBe(421);
+  expect(await page.ask("/", undefined, { host: "zk.example" })).toBe(200);
   expect([
     await page.ask("/api/write", create),
     await page.ask("/api/server", { action: "kill", node: 1 }),
@@ -90,6 +95,7 @@ test.each(["passwordFile", "login"])("with %s, a stranger gets only the page's f
   await using page = await startConsole(flag === "login" ? { login: "/ops" } : { passwordFile });
   using delay = spyOn(Bun, "sleep");
   delay.mockResolvedValue();
+  expect(await page.ask("/", undefined, { accept: "text/html" })).toBe(200);
   const path = "/api/znode?path=/";
   expect([await page.ask("/icon.svg"), await page.ask("/"), await page.ask(path)]).toEqual([200, 401, 401]);
   expect(await page.ask(path, undefined, logIn("ann:right"))).toBe(200);
@@ -103,3 +109,15 @@ test.each([["/", "everybody may read it"], ["/none", "does not exist"]])(
     expect((await failure(startConsole({ login }))).message).toContain(reason);
   },
 );
+
+test("with --login, sessions get neither the console's certificate nor its SASL user", async () => {
+  using open = spyOn(session, "openSession");
+  open.mockRejectedValue(wrongUsage("no server"));
+  const explain = async (tls: object) => {
+    const options = { hosts: "127.0.0.1:1", client: { tls, sasl: { username: "a", password: "b" } } };
+    return (await failure(openSites({ login: "/ops" } as ConsoleFlags, options as SiteOptions))).message;
+  };
+  expect(await explain({ ca: "ca", cert: "cert", key: "key" })).toContain("does not present its certificate");
+  expect(open.mock.calls[0][1]).toEqual({ tls: { ca: "ca" }, auth: [] });
+  expect(await explain({ ca: "ca" })).toBe("no server");
+});

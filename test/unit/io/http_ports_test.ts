@@ -1,0 +1,41 @@
+import { expect, spyOn, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { AdminService } from "../../../src/admin/http/admin_service.ts";
+import { type LogFields, silentLogger } from "../../../src/base/log.ts";
+import { HttpPorts } from "../../../src/io/network/http_ports.ts";
+import { readSubject } from "../../../src/tls/certificate.ts";
+import { load } from "../../kit/load_config.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
+
+const pem = (name: string) => readFileSync(locateStore(name), "utf8");
+
+test.each([
+  [["portUnification"], ["nobody", "nobody", "nobody"]],
+  [["forceHttps"], ["refused", "nobody", "nobody"]],
+  [["forceHttps", "needClientAuth"], ["refused", "refused", "CN=cli,O=Zoon"]],
+])(
+  "with the admin keys %j, callers by HTTP, by HTTPS and with a certificate are %j",
+  async (keys, callers) => {
+    const flags = {
+      "admin.serverAddress": "127.0.0.1",
+      "admin.serverPort": "0",
+      "ssl.quorum.keyStore.location": locateStore("plain.pem"),
+      "ssl.quorum.trustStore.location": locateStore("ca.pem"),
+      ...Object.fromEntries(keys.map((key) => [`admin.${key}`, "true"])),
+    };
+    using undo = new DisposableStack();
+    undo.use(spyOn(AdminService.prototype, "answer")).mockImplementation(({ certificate }, done) =>
+      done({ status: 200, headers: {}, body: certificate ? readSubject(certificate) : "nobody" })
+    );
+    let address: unknown;
+    const logger = { ...silentLogger, info: (_: string, fields?: LogFields) => address = fields?.address };
+    const { http } = load({ cfg: "dataDir=/data", flags }).config;
+    undo.defer(await new HttpPorts(http, logger, undefined).open({ admin: undefined! }));
+    const call = (scheme: string, own?: string) =>
+      fetch(`${scheme}://${address}/`, { keepalive: false, tls: { ca: pem("ca.pem"), cert: own, key: own } })
+        .then((reply) => reply.text(), () => "refused");
+    expect([await call("http"), await call("https"), await call("https", pem("client.pem"))]).toEqual(
+      callers,
+    );
+  },
+);
