@@ -63,31 +63,14 @@ export function describeEachAddress(error: Error, describe: (error: Error) => st
   return errors.map(({ address }, index) => `at ${address}: ${texts[index]}`).join("; ");
 }
 
-/** @returns True if this machine can use at least one address, and all usable ones refuse the connection. */
-export function isRefused(error: Error): boolean {
-  const codes = splitByAddress(error).map(getErrorCode);
-  return codes.includes("ECONNREFUSED") &&
-    codes.every((code) => code === "ECONNREFUSED" || code === "ENETUNREACH");
-}
-
-/** @returns True if a server accepted the connection and then reset it. */
-export function isReset(error: Error): boolean {
-  return splitByAddress(error).some((each) => getErrorCode(each) === "ECONNRESET");
-}
-
 /**
  * For a name with several addresses, node:net gives one error that has only the code of the first. An address
  * that this machine cannot use, as ::1 in a container without IPv6, counts only if there is no other.
  */
-function splitByAddress(error: Error): readonly (Error & { readonly address?: string })[] {
+export function splitByAddress(error: Error): readonly (Error & { readonly address?: string })[] {
   const all: Error[] = error instanceof AggregateError ? error.errors : [error];
   const usable = all.filter((each) => !/^E(?:ADDRNOTAVAIL|AFNOSUPPORT)$/.test(getErrorCode(each)));
   return usable.length > 0 ? usable : all;
-}
-
-/** @returns True if either side rejected the TLS handshake, so a retry would fail the same way. */
-export function isTlsRefusal(error: Error): boolean {
-  return /^ERR_(?:SSL|TLS)_|CERT|SIGNATURE/.test(getErrorCode(error));
 }
 
 /** @returns True if the connection timed out, or the server's host or network is unreachable. */
@@ -96,6 +79,6 @@ export function isUnreachable(error: unknown): boolean {
     /^E(?:TIMEDOUT|HOSTUNREACH|HOSTDOWN|NETUNREACH)$/.test(getErrorCode(error));
 }
 
-function getErrorCode(error: Error): string {
+export function getErrorCode(error: Error): string {
   return (error as { code?: string }).code ?? "";
 }

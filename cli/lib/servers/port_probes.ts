@@ -5,7 +5,8 @@
 import { connect } from "node:net";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { describeDialError, isRefused } from "../../../src/client/dial_problem.ts";
+import { describeDialError } from "../../../src/client/dial_problem.ts";
+import { isRefused } from "../kit/connect/dial_errors.ts";
 import { makeDialOptions } from "../../../src/io/network/node_network.ts";
 import { loginProbe, type PortProbe, portProbes, probeName } from "../../../src/protocol/port_probe.ts";
 import { explainTimeout } from "../kit/text/timeouts.ts";

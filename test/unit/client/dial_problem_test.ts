@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { describeDialError, isRefused, isReset } from "../../../src/client/dial_problem.ts";
+import { describeDialError } from "../../../src/client/dial_problem.ts";
+import { isRefused, isReset } from "../../../cli/lib/kit/connect/dial_errors.ts";
 
 /** As node:net fails for a name with two addresses. */
 function failBoth(...codes: [string, string]): Error {

@@ -1,5 +1,6 @@
 import { connect } from "node:net";
-import { describeEachAddress, isRefused, isReset } from "../../../../src/client/dial_problem.ts";
+import { describeEachAddress } from "../../../../src/client/dial_problem.ts";
+import { isRefused, isReset } from "./dial_errors.ts";
 import { makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { explainTimeout, isImplausibleTimeout } from "../text/timeouts.ts";
 

@@ -1,13 +1,8 @@
 /** Sends four-letter words to servers, Apache's and ours. */
 import { connect, isIP } from "node:net";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
-import {
-  describeDialError,
-  doesNotAnswer,
-  isRefused,
-  isReset,
-  isTlsRefusal,
-} from "../../../../src/client/dial_problem.ts";
+import { describeDialError, doesNotAnswer } from "../../../../src/client/dial_problem.ts";
+import { isRefused, isReset, isTlsRefusal } from "./dial_errors.ts";
 import { connectSecurely, makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { explainTimeout, isImplausibleTimeout } from "../text/timeouts.ts";
 import { getClientTls } from "./client_tls.ts";
