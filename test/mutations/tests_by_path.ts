@@ -79,6 +79,9 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "cli/ensemble/leftovers": null,
   "cli/ensemble/process_table": null,
   "cli/lib/kit/process/": null,
+  // No variable reaches the browser or the bundler.
+  "cli/console/web/": null,
+  "cli/console/bundle_page": null,
   "cli/console/": [...unit("cli/console"), ...e2e("console", "console_tls")],
   "cli/shell/prompt/": [...unit("cli/shell"), ...e2e("shell_tty")],
   "cli/shell/": [

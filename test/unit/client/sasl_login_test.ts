@@ -195,6 +195,15 @@ describe("by Kerberos", () => {
     expect(client.state).toBe("connected");
   });
 
+  test("a server whose token the library refuses is not trusted", async () => {
+    const library = { ...fakeKerberos(), unwrap: () => Promise.reject(new Error("forged")) };
+    const { world, server, client } = await begin({ sasl: kerberosLogin(() => library) });
+    const error = failure(client.connected());
+    exchange(server.connection, () => bytes("token"));
+    await world.settle();
+    expect((await error).message).toContain("is not trusted: forged");
+  });
+
   test("a server that replies twice to one token is left", async () => {
     const { world, server, client } = await begin({ sasl: kerberosLogin(fakeKerberos) });
     exchange(server.connection, () => bytes("W\u0001"));

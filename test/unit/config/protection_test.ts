@@ -473,3 +473,10 @@ describe("logins between servers", () => {
     expect(load({ cfg: `${minimal}${enable}` }).config.ensemble).toBeUndefined();
   });
 });
+
+test.each([
+  ["admin.serverAddress=10.0.0.1", "10.0.0.1"],
+  ["admin.enableServer=true\nclientPortAddress=10.0.0.1", ""],
+])("with %j the admin port listens on %p", (lines, host) => {
+  expect(load({ cfg: minimal + lines }).config.http.admin!.host).toBe(host);
+});

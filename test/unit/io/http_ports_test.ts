@@ -10,6 +10,7 @@ import { locateStore } from "../../kit/tls_stores.ts";
 const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 
 test.each([
+  [["enableServer"], ["nobody", "refused", "refused"]],
   [["portUnification"], ["nobody", "nobody", "nobody"]],
   [["forceHttps"], ["refused", "nobody", "nobody"]],
   [["forceHttps", "needClientAuth"], ["refused", "refused", "CN=cli,O=Zoon"]],

@@ -100,6 +100,7 @@ test.each([
     () => void,
   ][];
   expect([options.rejectUnauthorized, withoutCa.rejectUnauthorized]).toEqual([false, undefined]);
+  expect(withoutCa.ca).toBeUndefined();
   onHandshake();
   expect(await ended.promise).toContain(outcome);
 });

@@ -30,7 +30,7 @@ const configOf = (changes: Partial<QuorumTlsConfig> = {}): QuorumTlsConfig => ({
   takesPlain: false,
   checksNames: true,
   checksCallers: true,
-  keyStore: file("keytool.p12"),
+  keyStore: file("plain.pem"),
   trustStore: file("trust.jks"),
   revokedPath: undefined,
   clientAuth: "need",

@@ -32,7 +32,7 @@ const configOf = (changes: Partial<TlsConfig> = {}): TlsConfig => ({
   port: undefined,
   onClientPort: true,
   checksClientHosts: false,
-  keyStore: file(locateStore("keytool.p12")),
+  keyStore: file(locateStore("plain.pem")),
   trustStore: file(locateStore("trust.jks")),
   revokedPath: undefined,
   clientAuth: "need",
@@ -99,7 +99,8 @@ const foreign = { key: pem("foreign.pem"), cert: pem("foreign.pem") };
 
 describe("a port with TLS", () => {
   test("needs a certificate of an authority in the trust store, and knows its subject", async () => {
-    const { port, served, refused, counts } = await serveEcho(configOf());
+    const keyStore = file(locateStore("keytool.p12"));
+    const { port, served, refused, counts } = await serveEcho(configOf({ keyStore }));
     expect(await exchange(port, "hello", client)).toBe("hello");
     expect(await exchange(port, "hello", {})).toBe("");
     expect(await exchange(port, "hello", foreign)).toBe("");

@@ -13,12 +13,14 @@ import { describeDialError } from "../../../src/client/dial_problem.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { chooseKey } from "../../../src/io/tls/choose_key.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
+import { Usage } from "../../../src/io/tls/certificate_names.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { storeCrypto } from "../../../src/io/tls/store_crypto.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { buildCertificateChain } from "../../../src/tls/chain.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 import { locateStore } from "../../kit/tls_stores.ts";
@@ -119,7 +121,7 @@ describe("of several keys in a store, a server takes", () => {
     expect(new X509Certificate(chooseKey(withoutRenewed, endMs).own).subject).toBe("CN=client");
   });
 
-  test("another one while it runs, once the first has expired", () => {
+  slowTest("another one while it runs, once the first has expired", () => {
     using monotonic = spyOn(performance, "now");
     using wall = spyOn(Date, "now");
     const endMs = Date.parse(new X509Certificate(keys[0].chain[0]).validTo);
@@ -130,6 +132,16 @@ describe("of several keys in a store, a server takes", () => {
     monotonic.mockReturnValue(1000);
     wall.mockReturnValue(endMs);
     expect(identity.options).not.toBe(options);
+  });
+
+  slowTest("the one for clients, if it connects with a store of its own", () => {
+    const identity = new TlsIdentity(
+      settingsOf("three_keys.p12", "ca.pem"),
+      silentLogger,
+      undefined,
+      Usage.clientAuth,
+    );
+    expect(identity.certificate).toBe(chooseKey(keys, Date.now(), Usage.clientAuth).own);
   });
 
   test("none that lacks its certificate", () => {

@@ -80,6 +80,11 @@ test.each(["/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config", "a", "/a\
   },
 );
 
+test.each([[null, openAcl], ["/b", null]])("a multi cannot create %p with the ACL %j", (path, acl) => {
+  const { error } = serveWith(every)(OpCode.multi, multiBody([OpCode.create, createBody(path, 0, acl)]));
+  expect(error).toBe(ErrorCode.marshallingError);
+});
+
 test("removeRecursive obeys a pending ACL inside the subtree", () => {
   const bench = benchWith(every);
   bench.create("/a/b/c");

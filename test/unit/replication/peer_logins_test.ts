@@ -264,6 +264,18 @@ describe("on the quorum port", () => {
     expect(Object.fromEntries(member.refused!)).toEqual({ tls: 0, tls_limit: 0, login: 1 });
   });
 
+  test("with TLS, a member's network counts refused handshakes, and logins leave its lookups alone", async () => {
+    const network = { handshakes: { failed: 2, exceeded: 1 }, resolve: () => Promise.resolve(["10.0.0.1"]) };
+    const open = (sasl?: QuorumSaslConfig) =>
+      new MemberNetwork(
+        { ...world, peerNetwork: () => network } as never,
+        { sasl } as EnsembleConfig,
+        () => [],
+      );
+    expect(Object.fromEntries(open().refused!)).toEqual({ tls: 2, tls_limit: 1, login: 0 });
+    expect(await open(secured).withLogins.resolve!("zk1")).toEqual(["10.0.0.1"]);
+  });
+
   test("no login follows a greeting that gives the connection up", async () => {
     const raws = await world.takes(2888);
     const dialled = logins(secured).network.dial(

@@ -17,9 +17,8 @@ import { collectPrinted } from "../../../kit/printed.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { MemoryServer } from "../memory_server.ts";
 
-/** Starts a server on which only ann:right may read /ops. */
-async function listen() {
-  const server = new MemoryServer();
+/** Gives a server a port, and a znode /ops that only ann:right may read. */
+async function listen(server: MemoryServer) {
   await using ann = await server.connect({ logins: ["ann:right"] });
   await ann.create("/ops", "", { acl: [{ perms: Perms.read, scheme: "auth", id: "" }] });
   return await new BunNetwork().listen("127.0.0.1", 0, (socket) => {
@@ -36,7 +35,8 @@ async function listen() {
 }
 
 async function startConsole(flags: Partial<ConsoleFlags>) {
-  const listener = await listen();
+  const memory = new MemoryServer();
+  const listener = await listen(memory);
   const started = Promise.withResolvers<(reason: string) => void>();
   using printed = collectPrinted();
   using signals = spyOn(stopSignals, "onStopRequest");
@@ -62,6 +62,7 @@ async function startConsole(flags: Partial<ConsoleFlags>) {
     async [Symbol.asyncDispose]() {
       stop("the test has ended");
       await ended;
+      expect(memory.tree.sessions.size).toBe(0);
     },
   };
 }
