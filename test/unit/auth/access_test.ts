@@ -159,6 +159,7 @@ describe("storing", () => {
     const ids = Array.from({ length: 4096 }, (_, index) => ({ scheme: "digest", id: `user${index}:hash` }));
     const list = Array.from({ length: 100_000 }, (_, index) => acl("auth", "", index));
     expect(access.resolveAcl(list, ids)).toBe(ErrorCode.marshallingError);
+    expect(access.resolveAcl(list.slice(0, 50), ids.slice(0, 4000))).toHaveLength(200_000);
   });
 
   test("an entry of scheme auth becomes the client's own ids, but not its address", () => {

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { isNumeric } from "../../../src/base/host.ts";
 import { HostNames } from "../../../src/base/host_names.ts";
 import { ManualClock } from "../../kit/manual_clock.ts";
 
@@ -90,3 +91,8 @@ test("a certificate's name keeps its address while DNS is down, but not once DNS
     expect(await found).toEqual([addresses, ["10.0.0.3"]]);
   }
 });
+
+test.each([["::1", true], ["127.0.0.1", true], ["127.0.0.1.example", false]])(
+  "%s needs no lookup: %p",
+  (host, isAddress) => expect(isNumeric(host)).toBe(isAddress),
+);

@@ -219,3 +219,7 @@ describe("by Kerberos", () => {
     expect(client.connectionFailures).toContain("during the login");
   });
 });
+
+test("kerberosLogin needs a function", () => {
+  expect(() => kerberosLogin("zookeeper" as never)).toThrow(BadArgumentsError);
+});

@@ -480,3 +480,20 @@ test.each([
 ])("with %j the admin port listens on %p", (lines, host) => {
   expect(load({ cfg: minimal + lines }).config.http.admin!.host).toBe(host);
 });
+
+test.each([
+  ["", false],
+  ["admin.serverAddress=127.0.0.1", true],
+  ["admin.serverPort=0\nmetricsProvider.httpPort=0", true],
+  ["admin.forceHttps=true\nssl.quorum.keyStore.location=/k.pem\nssl.quorum.trustStore.location=/t.pem", true],
+])("with the admin port's number and %j, metrics have a listener of their own: %p", (lines, isOwn) => {
+  const provider =
+    "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+  const { config } = load({ cfg: `${minimal}${provider}\nadmin.serverPort=7000\n${lines}\n` });
+  expect(config.http.metrics !== undefined).toBe(isOwn);
+});
+
+test("an empty address of an HTTP port gets a warning", () => {
+  const { notices } = load({ cfg: `${minimal}admin.serverAddress=\n` });
+  expect(notices.map(({ message }) => message).join()).toContain("An empty address means 127.0.0.1");
+});

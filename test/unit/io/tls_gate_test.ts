@@ -202,6 +202,7 @@ describe("a port with TLS", () => {
     (kind, room, loser) => {
       using timers = spyOn(globalThis, "setTimeout");
       timers.mockReturnValue(0 as never);
+      using cancel = spyOn(globalThis, "clearTimeout");
       const warn = mock();
       const counts = { pending: 0, failed: 0, exceeded: 0 };
       const peers = kind === "servers" ? {} : undefined;
@@ -211,6 +212,8 @@ describe("a port with TLS", () => {
         gate.open({ terminate: () => closed.push(at) } as never, "10.0.0.1", 1);
       }
       expect([closed, counts.pending, warn.mock.calls.length]).toEqual([[loser], room, 1]);
+      // Only a pending handshake keeps its timer, which would close the connection.
+      expect(timers.mock.calls.length - cancel.mock.calls.length).toBe(room);
     },
   );
 

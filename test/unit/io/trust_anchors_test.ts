@@ -3,7 +3,7 @@
  * OpenSSL: a root authority signed an issuing one, which signed a server and a client. `three_keys.p12` is
  * from keytool.
  */
-import { describe, expect, spyOn, test } from "bun:test";
+import { describe, expect, mock, spyOn, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,12 +14,14 @@ import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { chooseKey } from "../../../src/io/tls/choose_key.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import { Usage } from "../../../src/io/tls/certificate_names.ts";
+import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { storeCrypto } from "../../../src/io/tls/store_crypto.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { buildCertificateChain } from "../../../src/tls/chain.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
+import { failure } from "../../kit/failure.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
@@ -102,6 +104,7 @@ describe("each certificate of a trust store is trusted by itself", () => {
 
 describe("of several keys in a store, a server takes", () => {
   const { keys } = readStore(readFileSync(locateStore("three_keys.p12")), "changeit", storeCrypto);
+  const forClients = keys.filter(({ chain }) => new X509Certificate(chain[0]).subject === "CN=client");
   const chosen = (ms: number) => {
     const { own, untilMs } = chooseKey(keys, ms);
     return [new X509Certificate(own).subject, untilMs];
@@ -116,9 +119,12 @@ describe("of several keys in a store, a server takes", () => {
     const old = new X509Certificate(keys[0].chain[0]);
     const startMs = Date.parse(old.validFrom), endMs = Date.parse(old.validTo);
     const withoutRenewed = keys.filter(({ chain }) => new X509Certificate(chain[0]).subject !== "CN=renewed");
-    const found = chooseKey(withoutRenewed, startMs + 1);
+    const found = chooseKey(withoutRenewed, startMs);
     expect([new X509Certificate(found.own).subject, found.untilMs]).toEqual(["CN=old", endMs]);
     expect(new X509Certificate(chooseKey(withoutRenewed, endMs).own).subject).toBe("CN=client");
+    // Of two that are valid, it is the one that ends last.
+    expect(chosen(startMs)[0]).toBe("CN=renewed");
+    expect(chooseKey(keys.toReversed(), startMs).own).toBe(chooseKey(keys, startMs).own);
   });
 
   slowTest("another one while it runs, once the first has expired", () => {
@@ -157,7 +163,11 @@ describe("of several keys in a store, a server takes", () => {
       others: [],
       untilMs: renewedMs,
     });
-    expect(chooseKey(keys, renewedMs)).toMatchObject({ own: certificates[1], others: [] });
+    expect(chooseKey([...keys, ...forClients], renewedMs)).toMatchObject({
+      own: certificates[1],
+      others: [],
+    });
+    expect(chooseKey([{ ...keys[0], chain: [certificates[0]] }], 0).untilMs).toBe(Infinity);
   });
 });
 
@@ -224,4 +234,20 @@ test("a revocation list that TLS cannot use, as the root authority is missing, i
   };
   expect(warned("chain_issuing.pem")).toEqual(["CN=Root CA"]);
   expect(warned("chain_root.pem")).toEqual([]);
+});
+
+test("the end of a revocation list gets a warning", () => {
+  const warn = mock();
+  const revokedPath = locateStore("chain_issuing_crl.pem");
+  const expiry = new ExpiryWarnings({ ...silentLogger, warn }, () => Date.parse("2035-03-09"));
+  new TlsIdentity({ ...settingsOf("chain_server.pem", "chain_root.pem"), revokedPath }, silentLogger, expiry);
+  expect(warn.mock.calls.join()).toContain("A certificate revocation list");
+});
+
+test("a client without a trust store keeps the system's authorities", async () => {
+  using connect = spyOn(process.getBuiltinModule("node:tls"), "connect").mockImplementation(() => {
+    throw new Error("far enough");
+  });
+  await failure(nodeDialer.dial("127.0.0.1", 1, 5000, () => ignoring, {}));
+  expect(connect.mock.calls[0][0]).not.toHaveProperty("ca");
 });

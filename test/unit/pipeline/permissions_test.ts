@@ -222,3 +222,9 @@ function firstErrorOf(body: JuteReader): number {
   body.bool();
   return body.int();
 }
+
+test("only an ACL that no znode has yet makes the tree grow", () => {
+  const bench = new PipelineBench();
+  expect(bench.preparation.writeAcl([{ perms: 1, scheme: "ip", id: "127.0.0.1" }])).toBeGreaterThan(0);
+  expect(bench.preparation.writeAcl(openAcl)).toBe(0);
+});

@@ -36,6 +36,7 @@ describe("a membership", () => {
 
   test("weighs voters alone: one each without groups, by their lines with groups", () => {
     expect([1, 2, 3, 4].map((id) => weightOf(plain, id))).toEqual([1, 1, 0, 0]);
+    expect(weightOf({ ...plain, weights: new Map([[1, 5]]) }, 1)).toBe(1);
     expect([1, 2, 3, 4, 5].map((id) => weightOf(grouped, id))).toEqual([1, 0, 1, 0, 0]);
   });
 

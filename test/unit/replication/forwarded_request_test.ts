@@ -1,10 +1,16 @@
 import { expect, test } from "bun:test";
 import { JuteReader } from "../../../src/jute/reader.ts";
+import { JuteWriter } from "../../../src/jute/writer.ts";
 import { closeSession } from "../../../src/pipeline/ops/close_session.ts";
 import { setData } from "../../../src/pipeline/ops/set_data.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
 import { containerOwner, noSession } from "../../../src/protocol/session_id.ts";
-import { checkSession, type ForwardedRequest } from "../../../src/replication/leader/forwarded_request.ts";
+import {
+  checkSession,
+  decodeForwardedRequest,
+  type ForwardedRequest,
+} from "../../../src/replication/leader/forwarded_request.ts";
 
 test.each(
   [
@@ -23,3 +29,15 @@ test.each(
   const request = { ...usual, body: new JuteReader(), ...changes } as ForwardedRequest;
   expect(checkSession(request, { localSessions: true, serverId: 1 })).toBe(ErrorCode[error]);
 });
+
+test.each([["setData", setData], ["closeSession", closeSession], ["getData", null]] as const)(
+  "only a write is taken as a learner's operation: %s",
+  (name, op) => {
+    const writer = new JuteWriter();
+    for (const field of [0, 1, 1, OpCode[name]]) writer.int(field);
+    const body = new JuteReader();
+    body.reset(writer.copy());
+    const packet = { data: () => body, authIds: () => [] };
+    expect(decodeForwardedRequest({} as never, packet as never, { find() {} } as never).op).toBe(op);
+  },
+);

@@ -1,7 +1,8 @@
 /** Logins on the client port, from the keys of zoo.cfg to the replies. */
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { Access } from "../../../src/auth/access.ts";
 import type { SaslAuth } from "../../../src/auth/sasl/sasl_auth.ts";
+import { silentLogger } from "../../../src/base/log.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import type { JuteWriter } from "../../../src/jute/writer.ts";
@@ -72,8 +73,10 @@ test.each(["unknown", "sasl", "x509", "world", "super", null])(
   "an auth request of scheme %p is refused and counted, and ends the connection",
   (scheme) => {
     const { bench, client, ask } = connect();
+    using warn = spyOn(silentLogger, "warn");
     expect(ask(OpCode.auth, authBody(scheme, "ada:secret"))).toMatchObject({ error: authFailed, zxid: 0 });
     expect([client.ended, bench.metrics.authFailed.value]).toEqual([true, 1]);
+    expect(warn).toHaveBeenCalledWith("Client failed to authenticate", expect.anything());
   },
 );
 
@@ -147,4 +150,31 @@ test("a read that waits for a write gets no rights from a later login, and takes
   bench.settle();
   expect(client.take().map(({ error }) => error)).toEqual([ok, noAuth, ok]);
   expect(ask(OpCode.getData, readBody("/a")).error).toBe(ok);
+});
+
+test("ClickHouse may send an oversized frame only after a required login, and while it is connected", () => {
+  const { ask, connection } = connect(enforced);
+  connection.isClickHouse = true;
+  expect(connection.onLongFrame(2 ** 21)).toBeNull();
+  ask(OpCode.auth, authBody("digest", "ada:secret"));
+  expect(connection.onLongFrame(2 ** 21)).not.toBeNull();
+  connection.close();
+  expect(connection.onLongFrame(2 ** 21)).toBeNull();
+});
+
+test("replies that are held back count as their client's memory", () => {
+  const { client, connection } = connect();
+  const onWithheld = spyOn(connection.memory, "onWithheld");
+  client.request(1, OpCode.exists, readBody("/"));
+  Object.defineProperty(connection, "isHeld", { value: true });
+  connection.flush();
+  expect(onWithheld.mock.calls[0][0]).toBeGreaterThan(0);
+});
+
+test("no write is taken after one whose session has moved, while earlier replies are pending", () => {
+  const { client, connection } = connect();
+  client.request(1, OpCode.create, createBody("/a"));
+  const submit = spyOn(connection.host, "submitWrite").mockReturnValue(ErrorCode.sessionMoved);
+  for (const xid of [2, 3]) client.request(xid, OpCode.create, createBody("/b"));
+  expect(submit).toHaveBeenCalledTimes(1);
 });

@@ -7,6 +7,8 @@ import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { Perms } from "../../../src/protocol/acl.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { clientRealm, DigestClient } from "../../../src/protocol/sasl/digest_md5.ts";
+import { EventType } from "../../../src/protocol/watch_event.ts";
+import { WithheldEvents } from "../../../src/watch/withheld_events.ts";
 import { type BenchClient, createBody, HubBench, type Sent } from "../../kit/hub_bench.ts";
 import { authBody } from "../../kit/request_bodies.ts";
 
@@ -45,10 +47,10 @@ function makeBenchWithSasl(): HubBench {
   return new HubBench([], 1, [1], new Access(providers, false));
 }
 
-/** Sets watches on data, existence and children, as a client does that has seen nothing. */
-function restoreWatches(client: BenchClient, paths: readonly string[]): void {
+/** Sets watches on data, existence and children, as a client does that has seen this zxid. */
+function restoreWatches(client: BenchClient, paths: readonly string[], zxid = 0): void {
   client.request(Xid.setWatches, OpCode.setWatches, (body) => {
-    body.longNumber(0);
+    body.longNumber(zxid);
     for (let kind = 0; kind < 3; kind++) body.vector(paths, (writer, path) => writer.string(path));
   });
 }
@@ -85,4 +87,27 @@ test("a persistent watch drops the events that its client may not read", () => {
   owner.request(2, OpCode.create, createBody("/a", 0, [{ perms: Perms.all, scheme: "auth", id: "" }]));
   bench.settle();
   expect(logins.digest(bench, client, "ada").map(({ xid }) => xid)).toEqual([Xid.setWatches, 1, Xid.auth]);
+});
+
+test.each([["/a", [EventType.nodeCreated]], ["/gone", [EventType.nodeDeleted, EventType.nodeDeleted]]])(
+  "a client that saw the last txn and restores its watches on %s gets the events %j",
+  (path, types) => {
+    const bench = new HubBench();
+    const client = bench.session();
+    client.request(1, OpCode.create, createBody("/a"));
+    bench.settle();
+    restoreWatches(client, [path], client.take()[0].zxid);
+    bench.settle();
+    expect(client.take().slice(0, -1).map(({ body }) => body.int())).toEqual(types);
+  },
+);
+
+test("the ACL of a withheld event counts as its memory", () => {
+  const events = new WithheldEvents();
+  events.add({ type: EventType.nodeCreated, path: "/a" }, 1, [{
+    perms: 1,
+    scheme: "sasl",
+    id: "x".repeat(1000),
+  }]);
+  expect(events.bytes).toBeGreaterThan(1000);
 });

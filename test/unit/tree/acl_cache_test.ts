@@ -50,6 +50,14 @@ test("an ACL is decoded once, and again after very many others were read", () =>
   }
   expect(acls.get(key)).not.toBe(first);
   expect(acls.get(key)).toEqual(ipAcl);
+  const second = acls.get(key);
+  // ACLs that no znode has any more take no room.
+  for (let index = 0; index < 50; index++) {
+    const passing = acls.intern([{ perms: 1, scheme: "sasl", id: "x".repeat(100_000) }]);
+    acls.get(passing);
+    acls.release(passing);
+  }
+  expect(acls.get(key)).toBe(second);
 });
 
 test("ACLs with the same checksum stay apart, and each lives as long as a znode has it", () => {
@@ -67,4 +75,5 @@ test("ACLs with the same checksum stay apart, and each lives as long as a znode 
   expect([one, other].map((acl) => acls.intern(acl))).toEqual([3, 2]);
   acls.clear();
   expect(acls.bytes).toBe(0);
+  expect(() => acls.get(2)).toThrow("is in the cache");
 });

@@ -179,6 +179,9 @@ describe("quotas", () => {
       quotas.rebuild();
       quotas.addUsage("/q", 1, 1);
       expect(beforeWrite).toHaveBeenCalledTimes(writes);
+      at.apply(remove("/zookeeper/quota/q/zookeeper_limits"));
+      quotas.rebuild();
+      expect(quotas.active).toBe(false);
     },
   );
 

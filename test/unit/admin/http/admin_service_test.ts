@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, mock, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Counter } from "../../../../src/metrics/counter.ts";
@@ -100,7 +100,18 @@ describe("/commands", () => {
       "This ZooKeeper instance is not currently serving requests",
     );
     expect(errorOf(ask({ path: "/commands/environment", view }))).toBeNull();
+    expect(errorOf(ask({ path: "/commands/zabstate", view }))).toBeNull();
   });
+
+  test.each([[true, 1], [false, undefined]])(
+    "tells then if the digest still differs: %p",
+    (digestDiffers, field) => {
+      const { metrics } = statusOf({});
+      metrics.digestMismatches.add(1);
+      const { body } = ask({ path: "/commands/ruok", view: { serving: false, digestDiffers, metrics } });
+      expect(JSON.parse(body).digest_differs).toBe(field);
+    },
+  );
 
   test("an alias answers under the command's own name, and another letter case is unknown", () => {
     expect(JSON.parse(ask({ path: "/commands/lsnp" }).body)).toEqual({
@@ -304,6 +315,9 @@ test("a server knows its super user by password or by certificate, also without 
   expect(await shed("x509", "server.pem")).toBe(403);
   expect(await shed("x509 CN=cli,O=Zoon")).toBe(401);
   expect(await shed("super", "client.pem")).toBe(401);
+  const onStatus = mock();
+  server.admin.status("mntr", onStatus);
+  expect(onStatus).toHaveBeenCalledTimes(1);
   await stopOn(disk, server);
 });
 

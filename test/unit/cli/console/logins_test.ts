@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ConsoleSite } from "../../../../cli/console/console_site.ts";
 import { checkAccessAndReadPassword } from "../../../../cli/console/flags.ts";
-import { Logins, mayLogIn } from "../../../../cli/console/logins.ts";
+import { checkLoginPath, Logins, mayLogIn } from "../../../../cli/console/logins.ts";
 import { Perms } from "../../../../mod.ts";
+import { failure } from "../../../kit/failure.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { MemoryServer } from "../memory_server.ts";
 
@@ -99,10 +100,23 @@ test("a login with a page is renewed until the console stops, and one without is
   expect(mayEnter).toHaveBeenCalledTimes(4);
 });
 
-test("the 51st login closes the oldest", async () => {
-  const { closed, find } = makeLogins();
+test("the 51st login closes the oldest, and one that logs in again is the newest", async () => {
+  const { closed, mayEnter, pass, find } = makeLogins();
   for (let user = 0; user <= 50; user++) await find(String(user));
   expect(closed).toEqual(["0"]);
+  mayEnter.mockRejectedValueOnce(new Error("no server"));
+  await pass(30_000);
+  await find("1");
+  await find("51");
+  expect(closed).toEqual(["0", "2"]);
+});
+
+test("a lost connection is not taken for a refusal or a missing znode", async () => {
+  await using client = await new MemoryServer().connect();
+  const lost = new Error("lost");
+  spyOn(client, "getData").mockRejectedValue(lost);
+  expect(await failure(mayLogIn(client, "/"))).toBe(lost);
+  expect(await failure(checkLoginPath("/", client))).toBe(lost);
 });
 
 test.each([

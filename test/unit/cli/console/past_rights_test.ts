@@ -95,6 +95,8 @@ test.each([
   ["delete /gone/a", []],
   ["delete /open/a, setACL /open open", []],
   ["create /p open, delete /p/a", ["/p/a"]],
+  // Txns are missing, so the ACL that /p had in between is unknown.
+  ["create /p open, delete /p, delete /p/a, create /p open", []],
   ["create /p closed, delete /p/a, setACL /p open", []],
   ["create /p closed, create /p/q open, delete /p/q/a", []],
   ["delete /p/a, setACL / open, setACL /p open, create /p/a open, delete /p/a", ["/p/a"]],
@@ -113,10 +115,23 @@ test("a znode that may not be read now has no past either", async () => {
   expect(sync).toHaveBeenCalledTimes(2);
 });
 
-test("a subtree is not put back for a user who could not read all of it", async () => {
+test("a subtree is put back only for a user who could read all of it", async () => {
   await using server = await serveLog("");
   using read = spyOn(deletedSubtree, "readDeletedSubtree");
   read.mockResolvedValue([{ acl: acls.open }, { acl: acls.closed }] as never);
   const plan = planUndelete(server.client, server.place, "/gone", new AbortController().signal);
   expect((await failure(plan)).message).toStartWith("You lack permission");
+  read.mockResolvedValue([{ relativePath: "", data: null, acl: acls.open }] as never);
+  expect(await planUndelete(server.client, server.place, "/gone", new AbortController().signal))
+    .toMatchObject({ znodes: 1 });
+});
+
+test("a fault is not taken for a lack of rights", async () => {
+  await using server = await serveLog("delete /open/a");
+  const { client, place } = server;
+  const fault = new Error("fault");
+  spyOn(client, "whoAmI").mockRejectedValue(fault);
+  expect(await failure(readPastRights(client, {}))).toBe(fault);
+  spyOn(client, "getChildren").mockResolvedValueOnce([] as never).mockRejectedValue(fault);
+  expect(await failure(listDeletedZnodes(client, place, "/"))).toBe(fault);
 });

@@ -7,9 +7,12 @@ import type { ConsoleFlags } from "../../../../cli/console/flags.ts";
 import * as pageModule from "../../../../cli/console/page.ts";
 import { runConsole } from "../../../../cli/console/run.ts";
 import { openSites } from "../../../../cli/console/sites.ts";
+import * as foreignTls from "../../../../cli/lib/kit/connect/foreign_tls.ts";
 import * as session from "../../../../cli/lib/kit/connect/session.ts";
 import { wrongUsage } from "../../../../cli/lib/kit/errors.ts";
+import * as parentPipe from "../../../../cli/../src/io/process/parent_process.ts";
 import * as stopSignals from "../../../../cli/lib/kit/process/stop_signals.ts";
+import * as library from "../../../../mod.ts";
 import { Perms } from "../../../../mod.ts";
 import { BunNetwork } from "../../../../src/io/network/bun_network.ts";
 import { failure } from "../../../kit/failure.ts";
@@ -51,6 +54,7 @@ async function startConsole(flags: Partial<ConsoleFlags>) {
     .finally(() => listener.close()).catch(started.reject);
   const stop = await started.promise;
   const { origin } = new URL(printed.out.split(" ")[0]);
+  expect(printed.out).toContain(flags.write ? "may write" : "reads only");
   const token = await (await fetch(origin, { headers: { accept: "text/html" } })).text();
   return {
     /** Sends a request as the page does: a POST if it has a body. @returns Its status. */
@@ -122,3 +126,28 @@ test("with --login, sessions get neither the console's certificate nor its SASL 
   expect(open.mock.calls[0][1]).toEqual({ tls: { ca: "ca" }, auth: [] });
   expect(await explain({ ca: "ca" })).toBe("no server");
 });
+
+test("a login waits only a limited time for a server", async () => {
+  const memory = new MemoryServer();
+  await using client = await memory.connect();
+  await client.create("/ops", "", { acl: [{ perms: Perms.write, scheme: "world", id: "anyone" }] });
+  using _anonymous = spyOn(session, "openSession").mockResolvedValue(await memory.connect());
+  using _user = spyOn(library, "openClient").mockReturnValue(client);
+  const connected = spyOn(client, "connected").mockRejectedValue(new Error("no server"));
+  const options = { hosts: "127.0.0.1:1", client: {} } as SiteOptions;
+  const sites = await openSites({ login: "/ops" } as ConsoleFlags, options);
+  const request = new Request("http://localhost/", { headers: logIn("ann:right") });
+  const error = await failure(sites.findSiteForRequest(request)).finally(() => sites.close());
+  expect(error.message).toBe("no server");
+  expect(connected).toHaveBeenCalledWith(expect.any(Number));
+});
+
+test.each([[undefined, false], ["words.sock", true]])(
+  "a built-in console with --words %p keeps the logins of its environment: %p",
+  async (words, keepsLogins) => {
+    using _pipe = spyOn(parentPipe, "watchParentPipe").mockReturnValue();
+    using drop = spyOn(foreignTls, "dropForeignTls").mockRejectedValue(new Error("far enough"));
+    await failure(startConsole({ socket: join(makeTempDir(), "s"), words }));
+    expect(drop).toHaveBeenCalledWith(expect.any(String), { keepsLogins });
+  },
+);
