@@ -38,32 +38,31 @@ export async function isPortFree(port: number): Promise<boolean> {
 }
 
 /**
- * Reserves adjacent blocks of 100 ports until this process ends.
+ * Reserves the blocks that contain a range of ports, until this process ends.
  *
- * @param isUsable Gets the first port of a candidate.
- * @returns The first port, which the reservation itself uses; undefined if there are no such blocks.
+ * @param isUsable Called once the blocks are reserved, and their first ports are thus in use.
+ * @returns False if a block is taken or `isUsable` says no. Nothing is reserved then.
  */
 export async function reserveBlocks(
-  count: number,
-  isUsable: (port: number) => Promise<boolean> | boolean = () => true,
-): Promise<number | undefined> {
-  const choices = blocksInAll - count + 1;
-  const start = Math.floor(Math.random() * choices);
-  for (let i = 0; i < choices; i++) {
-    const port = firstPort + (start + i) % choices * blockSize;
-    const owners = await Promise.all(
-      Array.from({ length: count }, (_, at) => listenOn(port + at * blockSize)),
-    );
-    for (const owner of owners) owner?.unref();
-    if (!owners.includes(undefined) && await isUsable(port)) return port;
-    for (const owner of owners) owner?.close();
+  from: number,
+  to: number,
+  isUsable: () => Promise<boolean> | boolean = () => true,
+): Promise<boolean> {
+  const owners = [];
+  for (let port = from - from % blockSize; port <= to; port += blockSize) {
+    owners.push((await listenOn(port))?.unref());
   }
-  return undefined;
+  if (!owners.includes(undefined) && await isUsable()) return true;
+  for (const owner of owners) owner?.close();
+  return false;
 }
 
 async function reserveNextBlock(): Promise<number> {
-  const port = await reserveBlocks(1);
-  if (port !== undefined) return port;
+  const start = Math.floor(Math.random() * blocksInAll);
+  for (let i = 0; i < blocksInAll; i++) {
+    const port = firstPort + (start + i) % blocksInAll * blockSize;
+    if (await reserveBlocks(port, port)) return port;
+  }
   const lastPort = firstPort + blocksInAll * blockSize - 1;
   throw new Error(`All ports from ${firstPort} to ${lastPort} are in use by other processes`);
 }

@@ -1,5 +1,4 @@
 /** Chooses the size and the ports of a local ensemble from the flags and the existing ensemble. */
-import { reserveBlocks } from "../../local_ensemble/free_port.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import type { EnsembleFlags } from "./flags.ts";
@@ -16,6 +15,7 @@ import {
   findBusyPorts,
   findFreeBasePort,
   randomBasePorts,
+  reserveBasePort,
   suggestBasePorts,
 } from "./ports.ts";
 
@@ -59,10 +59,8 @@ export async function chooseLayout(
   // With --base-port 0 an existing ensemble keeps its ports.
   const asked = flags.basePort === 0 && before !== undefined ? undefined : flags.basePort;
   if (asked === 0) {
-    // Reserve the ports: several temporary ensembles may start at once, and must not pick the same ones.
-    const reserved = flags.temporary &&
-      await reserveBlocks(3, async (port) => (await findBusyPorts(withBase(port + 1))).length === 0);
-    const basePort = reserved === undefined ? await findFreeBasePort(size, randomBasePorts()) : reserved + 1;
+    // Reserving fails for the largest ensembles, which need the first port of a block, too.
+    const basePort = await reserveBasePort(size) ?? await findFreeBasePort(size, randomBasePorts());
     if (basePort === undefined) throw failure("could not find free ports");
     return withBase(basePort);
   }

@@ -1,6 +1,6 @@
-import { isPortFree } from "../../local_ensemble/free_port.ts";
+import { isPortFree, reserveBlocks } from "../../local_ensemble/free_port.ts";
 import { describePortOwner, findPortOwner, type PortOwner } from "../lib/kit/process/port_owner.ts";
-import { type Layout, planLayout } from "../lib/servers/layout.ts";
+import { computeConsolePort, type Layout, planLayout } from "../lib/servers/layout.ts";
 import { basePortMax } from "../lib/servers/ensemble_limits.ts";
 import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
 import { findNodeByPid } from "./process_table.ts";
@@ -41,6 +41,23 @@ export async function findFreeBasePort(
   for (const basePort of candidates) {
     if (basePort > basePortMax) continue;
     if ((await findBusyPorts(planLayout({ ...layout, basePort }))).length === 0) return basePort;
+  }
+  return undefined;
+}
+
+/**
+ * Like {@link findFreeBasePort}, but reserves the ports until this process ends. So no other ensemble chooses
+ * them before the nodes listen, or while a node is down.
+ */
+export async function reserveBasePort(
+  size: { readonly voters: number; readonly observers: number },
+  candidates = randomBasePorts(),
+): Promise<number | undefined> {
+  for (const basePort of candidates) {
+    const layout = planLayout({ ...size, basePort });
+    const consolePort = computeConsolePort(layout);
+    const areFree = async () => (await findBusyPorts(layout)).length === 0 && await isPortFree(consolePort);
+    if (await reserveBlocks(basePort, consolePort, areFree)) return basePort;
   }
   return undefined;
 }

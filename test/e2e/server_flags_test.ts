@@ -44,15 +44,15 @@ test("server --console opens that port, and --console-write lets the console wri
 });
 
 test.if(process.platform === "linux")(
-  "ensemble --temporary reserves its ports, and --json opens no console",
+  "ensemble --base-port 0 reserves its ports, and --json opens no console",
   async () => {
     const dataDir = makeTempDir();
-    await using launcher = startZoon("ensemble 1 --base-port 0 --temporary --json --data-dir .", {
+    await using launcher = startZoon("ensemble 1 --base-port 0 --json --data-dir .", {
       cwd: dataDir,
     });
     await launcher.printed('"event":"ready"');
     const layout = readLayout(dataDir)!;
-    expect(findPortOwner(layout.basePort - 1)?.pid).toBe(launcher.pid);
+    expect(findPortOwner(layout.basePort - layout.basePort % 100)?.pid).toBe(launcher.pid);
     expect(findPortOwner(computeConsolePort(layout))?.pid).not.toBe(launcher.pid);
   },
 );

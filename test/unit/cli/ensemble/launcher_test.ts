@@ -15,19 +15,21 @@ import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { type Layout, planLayout } from "../../../../cli/lib/servers/layout.ts";
 import type { NodeState } from "../../../../cli/lib/servers/node_view.ts";
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
-import { findFreeBasePort, randomBasePorts } from "../../../../cli/ensemble/ports.ts";
+import { reserveBasePort } from "../../../../cli/ensemble/ports.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { until } from "../../../kit/wait.ts";
 
 const stub = join(import.meta.dir, "./_stub_server.ts");
 
+const size = { voters: 2, observers: 1 };
+const basePort = await reserveBasePort(size);
+
 let directory = "";
 let ensemble: TestEnsemble;
 
-beforeEach(async () => {
+beforeEach(() => {
   directory = makeTempDir();
-  const basePort = await findFreeBasePort({ voters: 2, observers: 1 }, randomBasePorts());
-  ensemble = new TestEnsemble(planLayout({ voters: 2, observers: 1, basePort: basePort! }));
+  ensemble = new TestEnsemble(planLayout({ ...size, basePort: basePort! }));
 });
 afterEach(async () => {
   ensemble.launcher.killAll();

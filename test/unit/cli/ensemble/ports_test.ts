@@ -9,9 +9,10 @@ import {
   findBusyPorts,
   findFreeBasePort,
   type NodePort,
-  randomBasePorts,
+  reserveBasePort,
   suggestBasePorts,
 } from "../../../../cli/ensemble/ports.ts";
+import { freePort } from "../../../../local_ensemble/free_port.ts";
 import { startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 
@@ -33,7 +34,7 @@ function take(port: number, host?: string): Promise<void> {
 }
 
 async function freeBase(): Promise<number> {
-  const base = await findFreeBasePort(size, randomBasePorts());
+  const base = await reserveBasePort(size);
   if (base === undefined) throw new Error("No free ports");
   return base;
 }
@@ -73,6 +74,13 @@ describe("freeBasePort()", () => {
     expect(await findFreeBasePort(size, [basePortMax + 1, busy, free])).toBe(free);
     expect(await findFreeBasePort(size, [busy])).toBeUndefined();
   });
+});
+
+test("reserveBasePort() takes no port that is reserved, although nothing listens there yet", async () => {
+  const ports = [await freePort(), await freeBase()];
+  // As the port for clients, the quorum, elections and the console.
+  const candidates = ports.flatMap((port) => [port, port - 100, port - 200, port - 299]);
+  expect(await reserveBasePort(size, candidates)).toBeUndefined();
 });
 
 describe("busyPortsText()", () => {
