@@ -11,11 +11,12 @@ export interface Socket {
   /**
    * Sends bytes. The caller may reuse their memory at once.
    *
+   * @param endsBatch True if the bytes end a batch of several messages. That matters to clients with TLS.
    * @returns Bytes that wait in memory until the network takes them; 0 if there are none.
    */
-  write(bytes: Uint8Array): number;
+  write(bytes: Uint8Array, endsBatch?: boolean): number;
   /** Like {@link write} for the three parts in order, but `shared` is not copied if it has to be queued. */
-  writeShared?(head: Uint8Array, shared: SharedBytes, tail: Uint8Array): number;
+  writeShared?(head: Uint8Array, shared: SharedBytes, tail: Uint8Array, endsBatch?: boolean): number;
   /** Number of bytes waiting to be sent. Required on a server's client sockets, optional on others. */
   readonly unsentBytes?: number;
   /** Limits the unsent bytes that the kernel buffers, if the system supports that. */

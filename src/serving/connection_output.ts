@@ -38,6 +38,8 @@ export class ConnectionOutput {
   readonly #stats: ConnectionStats;
   readonly #slice: TimeSlice;
   #buffer: JuteWriter | null = null;
+  /** Number of messages in the buffer. */
+  #messageCount = 0;
   /** Frames of watch events that follow the buffer's content. */
   #events: Uint8Array[] | null = null;
   #eventBytes = 0;
@@ -93,6 +95,7 @@ export class ConnectionOutput {
     if (this.#events === null || this.#holdsEvents) return;
     const buffer = this.#buffer ??= this.#buffers.take();
     for (const frame of this.#events) buffer.raw(frame);
+    this.#messageCount += this.#events.length;
     this.#events = null;
     this.#eventBytes = 0;
   }
@@ -101,13 +104,15 @@ export class ConnectionOutput {
   writeTo(socket: Socket): number {
     const { bytes, length } = this.writer;
     const inserts = this.writer.inserts!;
-    if (inserts.length === 0) return socket.write(bytes.subarray(0, length));
+    const isBatch = this.#messageCount > 1;
+    if (inserts.length === 0) return socket.write(bytes.subarray(0, length), isBatch);
     let unsent = 0;
     for (const [index, { at, bytes: shared }] of inserts.entries()) {
       const head = bytes.subarray(0, index === 0 ? at : 0);
       const tail = bytes.subarray(at, inserts[index + 1]?.at ?? length);
-      unsent = socket.writeShared?.(head, shared, tail) ??
-        socket.write(concatBytes([head, shared.view, tail]));
+      const endsBatch = isBatch && index === inserts.length - 1;
+      unsent = socket.writeShared?.(head, shared, tail, endsBatch) ??
+        socket.write(concatBytes([head, shared.view, tail]), endsBatch);
     }
     return unsent;
   }
@@ -127,6 +132,7 @@ export class ConnectionOutput {
     if (this.#buffer === null) return;
     this.#buffers.returnBuffer(this.#buffer);
     this.#buffer = null;
+    this.#messageCount = 0;
   }
 
   /** Schedules a flush for the end of the event-loop turn. */
@@ -198,7 +204,9 @@ export class ConnectionOutput {
     this.#holdsEvents = true;
   }
 
+  /** The buffer has the last portion of the reply, which counts as a message. */
   releaseEvents(): void {
+    this.#messageCount ||= 1;
     this.#holdsEvents = false;
   }
 
@@ -210,6 +218,7 @@ export class ConnectionOutput {
   }
 
   #onMessageWritten(): void {
+    this.#messageCount++;
     this.#countSentPacket();
     this.queue();
   }

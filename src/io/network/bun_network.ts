@@ -250,7 +250,8 @@ function connectTo(
             return secure.dialSecurely(raw, { ...secure, address }, {
               done(tls) {
                 disarm();
-                const opened = BunSocket.open(tls, address, port, open, readPeerCertificate(tls));
+                const peer = { certificate: readPeerCertificate(tls), isClient: false };
+                const opened = BunSocket.open(tls, address, port, open, peer);
                 secure.identity.watch(opened);
                 resolve(opened);
               },

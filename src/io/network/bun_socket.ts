@@ -17,6 +17,13 @@ export interface RawEvents {
 /** Bun's socket. Its field `data` is the receiver of its events. */
 export type RawSocket = Bun.Socket<RawEvents>;
 
+/** The other side of a TLS connection. */
+interface TlsPeer {
+  readonly certificate: Uint8Array | undefined;
+  /** False for another server. */
+  readonly isClient: boolean;
+}
+
 /** After {@link BunSocket.end}, the connection is dropped if no byte has moved for this time, ms. */
 const lingerMs = 5000;
 
@@ -59,6 +66,7 @@ export class BunSocket implements Socket, RawEvents {
   readonly remotePort: number;
   readonly certificate?: Uint8Array;
   readonly #raw: RawSocket;
+  readonly #isTlsClient: boolean;
   #events: SocketEvents | null = null;
   /** Bytes that the kernel has not taken yet; null if there are none. */
   #waiting: SendQueue | null = null;
@@ -73,11 +81,12 @@ export class BunSocket implements Socket, RawEvents {
   #linger: ReturnType<typeof setTimeout> | null = null;
   #trackedIn: Set<BunSocket> | null = null;
 
-  constructor(raw: RawSocket, remoteAddress: string, remotePort: number, certificate?: Uint8Array) {
+  constructor(raw: RawSocket, remoteAddress: string, remotePort: number, tls?: TlsPeer) {
     this.#raw = raw;
     this.remoteAddress = normalizeAddress(remoteAddress);
     this.remotePort = remotePort;
-    this.certificate = certificate;
+    this.certificate = tls?.certificate;
+    this.#isTlsClient = tls?.isClient === true;
   }
 
   /**
@@ -90,10 +99,10 @@ export class BunSocket implements Socket, RawEvents {
     address: string,
     port: number,
     owner: (socket: Socket) => SocketEvents,
-    certificate?: Uint8Array,
+    tls?: TlsPeer,
   ): BunSocket {
     raw.setNoDelay(true);
-    const socket = new BunSocket(raw, address, port, certificate);
+    const socket = new BunSocket(raw, address, port, tls);
     BunSocket.openCount++;
     raw.data = socket;
     socket.#events = owner(socket);
@@ -107,21 +116,21 @@ export class BunSocket implements Socket, RawEvents {
     openConnections.add(this);
   }
 
-  write(bytes: Uint8Array): number {
+  write(bytes: Uint8Array, endsBatch = false): number {
     if (this.#ending || this.#closed) return 0;
-    this.#queueUnsent(bytes, this.#tryWrite(bytes));
+    this.#queueUnsent(bytes, this.#tryWrite(bytes, endsBatch));
     return this.unsentBytes;
   }
 
-  writeShared(head: Uint8Array, shared: SharedBytes, tail: Uint8Array): number {
+  writeShared(head: Uint8Array, shared: SharedBytes, tail: Uint8Array, endsBatch = false): number {
     if (this.#ending || this.#closed) return 0;
     const whole = shared.wrapWith(head, tail);
     if (whole === null) {
       this.write(head);
       this.writeShared(noBytes, shared, noBytes);
-      return this.write(tail);
+      return this.write(tail, endsBatch);
     }
-    const taken = this.#tryWrite(whole);
+    const taken = this.#tryWrite(whole, endsBatch);
     const takenOfShared = Math.max(taken - head.length, 0);
     this.#queueUnsent(head, taken);
     if (takenOfShared < shared.view.length) {
@@ -132,11 +141,25 @@ export class BunSocket implements Socket, RawEvents {
   }
 
   /** @returns How many of the bytes the kernel has taken. */
-  #tryWrite(bytes: Uint8Array): number {
+  #tryWrite(bytes: Uint8Array, endsBatch: boolean): number {
     countTraffic(bytes.length);
-    const taken = this.#waiting === null ? this.#raw.write(bytes) : 0;
+    const taken = this.#waiting === null ? this.#writeRaw(bytes, endsBatch) : 0;
     // Bun returns -1 if the connection is closed, and then calls onRawClose().
     return taken < 0 ? bytes.length : taken;
+  }
+
+  /**
+   * To a TLS client, the last byte of a batch goes in a record of its own.
+   *
+   * kazoo and Apache's C client read one message, and then wait until the socket is readable. They overlook
+   * further messages that their TLS library has already decrypted. The extra record keeps the socket readable
+   * until they have reached the last message. A record for each message would cost far more.
+   */
+  #writeRaw(bytes: Uint8Array, endsBatch: boolean): number {
+    const last = bytes.length - 1;
+    if (!this.#isTlsClient || !endsBatch || last < 1) return this.#raw.write(bytes);
+    const taken = this.#raw.write(bytes.subarray(0, last));
+    return taken === last && this.#raw.write(bytes.subarray(last)) === 1 ? bytes.length : taken;
   }
 
   /** Queues the bytes that the kernel has not taken. */
@@ -200,7 +223,8 @@ export class BunSocket implements Socket, RawEvents {
     const waiting = this.#waiting;
     if (waiting === null) return;
     const before = waiting.length;
-    waiting.drain((part) => Math.max(0, this.#raw.write(part)));
+    // The queue joins messages that were written one by one, so it always counts as a batch.
+    waiting.drain((part) => Math.max(0, this.#writeRaw(part, part.length === waiting.length)));
     if (this.#closed) return;
     if (waiting.length > 0) {
       if (this.#ending && waiting.length < before) this.#startLinger();

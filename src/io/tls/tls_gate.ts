@@ -17,11 +17,6 @@ const clientHandshakesMax = 2000;
  * The same for servers. At the limit, the oldest is closed: a real server needs little time, and must get in.
  */
 const peerHandshakesMax = 256;
-/**
- * Largest number of bytes that may arrive before the certificate is checked. Its names may have to be looked
- * up in DNS.
- */
-const earlyBytesMax = 4096;
 /** Failed handshakes are logged at most this often, in ms. */
 const logEveryMs = 1000;
 /** The first byte of a TLS connection: a handshake record. */
@@ -74,7 +69,7 @@ export interface TlsGateOptions extends TlsPorts {
  * Takes the connections of a port with TLS:
  *
  * 1. The first byte shows whether the peer speaks TLS. If not, it is refused, unless TLS is optional.
- * 2. After the handshake, the peer's certificate is checked.
+ * 2. After the handshake, the peer's certificate is checked. The socket is paused while names are looked up.
  * 3. Only then the server gets the connection (`accept`).
  */
 export class TlsGate {
@@ -129,17 +124,15 @@ export class TlsGate {
             ? "the connection closed during the handshake"
             : "the other server ended the handshake: its log says why",
         );
+      // A paused socket still delivers what Bun has already read, and that can include the peer's end.
       const early: Uint8Array[] = [];
-      let earlyBytes = 0;
+      let hasEnded = false;
+      const waiting = makePendingSocketHandlers((text) => early.push(text), onEnd);
       tls = upgradeToTls(raw, {
         tls: identity.options,
         isServer: true,
         initialData: bytes,
-        data: makePendingSocketHandlers((text) => {
-          early.push(text);
-          earlyBytes += text.length;
-          if (earlyBytes > earlyBytesMax) refuse("it sent too much before its certificate was checked");
-        }, onEnd),
+        data: waiting,
         socket: {
           ...socketHandlers,
           handshake: (socket: RawSocket, _success: boolean, error: NodeJS.ErrnoException | null) => {
@@ -150,15 +143,19 @@ export class TlsGate {
               if (!this.#pending.has(handshake)) return;
               if (problem !== undefined) return refuse(problem);
               done();
-              const opened = BunSocket.open(socket, address, port, accept, certificate);
+              const peer = { certificate, isClient: peers === undefined };
+              const opened = BunSocket.open(socket, address, port, accept, peer);
               identity.watch(opened);
-              for (const text of early) opened.onRawData(text);
+              for (const text of early.splice(0)) opened.onRawData(text);
+              if (hasEnded) opened.onRawEnd();
             };
             // Without `clientAuth=need` a caller may have no certificate.
             const problem = identity.findPeerProblem(this.#other, certificate, error) ??
               (certificate && this.#findCallerProblem(certificate, address));
-            if (problem instanceof Promise) void problem.then(judge);
-            else judge(problem);
+            if (!(problem instanceof Promise)) return judge(problem);
+            waiting.onRawEnd = () => hasEnded = true;
+            socket.pause();
+            void problem.finally(() => socket.resume()).then(judge);
           },
         },
       });

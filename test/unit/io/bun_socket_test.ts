@@ -20,12 +20,15 @@ class Connection implements SocketEvents {
   room = Infinity;
   answersLater = false;
   readonly sent: number[] = [];
+  /** The length of each write. With TLS, each ends a record. */
+  readonly writes: number[] = [];
   readonly socket: BunSocket;
   readonly raw = {
     write: (bytes: Uint8Array) => {
       if (this.room < 0) return -1;
       const taken = bytes.subarray(0, this.room);
       this.sent.push(...taken);
+      if (taken.length > 0) this.writes.push(taken.length);
       this.room -= taken.length;
       return taken.length;
     },
@@ -43,8 +46,9 @@ class Connection implements SocketEvents {
   } as unknown as RawSocket;
   readonly #calls: string[] = [];
 
-  constructor() {
-    this.socket = BunSocket.open(this.raw, "::ffff:127.0.0.1", 4000, () => this);
+  constructor(peer: "plain" | "TLS client" | "TLS server" = "plain") {
+    const tls = peer === "plain" ? undefined : { certificate: undefined, isClient: peer === "TLS client" };
+    this.socket = BunSocket.open(this.raw, "::ffff:127.0.0.1", 4000, () => this, tls);
     opened.push(this);
     expect(this.takeCalls()).toEqual(["setNoDelay"]);
   }
@@ -117,6 +121,33 @@ describe("a short write", () => {
     const connection = openWithUnsent(3);
     connection.drain(Infinity);
     expect([connection.socket.write(patterned(4)), connection.sent.length]).toEqual([0, 7]);
+  });
+});
+
+describe("the last byte of a batch", () => {
+  test.each([["TLS client", [5, 8, 1, 9, 1]], ["TLS server", [5, 9, 10]], ["plain", [5, 9, 10]]] as const)(
+    "has a write of its own only for a TLS client: %s",
+    (peer, writes) => {
+      const connection = new Connection(peer);
+      connection.socket.write(patterned(5));
+      connection.socket.write(patterned(9), true);
+      connection.room = 0;
+      for (const size of [4, 6]) connection.socket.write(patterned(size));
+      connection.drain(Infinity);
+      expect(connection.writes).toEqual([...writes]);
+    },
+  );
+
+  test.each([1, 4, 513])("leaves alone after any short write, with shared bytes and a tail of %d", (tail) => {
+    const stream = patterned(8 + tail);
+    for (let room = 0; room <= stream.length; room++) {
+      const connection = new Connection("TLS client");
+      const shared = new SharedCopies().add(1, stream.slice(3, 8));
+      connection.room = room;
+      connection.socket.writeShared(stream.slice(0, 3), shared, stream.slice(8), true);
+      connection.drain(Infinity);
+      expect([connection.sent.join(), connection.writes.at(-1)]).toEqual([stream.join(), 1]);
+    }
   });
 });
 
@@ -311,6 +342,6 @@ test("a connection is counted and tracked only while it is open", () => {
 
 test("a connection knows its peer's address, port and certificate", () => {
   const certificate = patterned(3);
-  expect(new BunSocket({} as RawSocket, "::ffff:10.0.0.1", 4000, certificate))
+  expect(new BunSocket({} as RawSocket, "::ffff:10.0.0.1", 4000, { certificate, isClient: true }))
     .toMatchObject({ remoteAddress: "10.0.0.1", remotePort: 4000, certificate });
 });

@@ -155,26 +155,58 @@ describe("a port with TLS", () => {
     expect(await exchange(port, "hello", {})).toBe("hello");
   });
 
-  test.each([[4096, 1], [4097, 0]])(
-    "after %d bytes during the check of a name serves %d clients",
-    async (size, count) => {
-      const { port, identity, served } = await serveEcho(configOf({ checksClientHosts: true }));
-      const lookup = Promise.withResolvers<undefined>();
-      spyOn(identity, "findClientHostProblem").mockReturnValue(lookup.promise);
-      const { data } = socketHandlers;
-      using arrival = spyOn(socketHandlers, "data");
-      arrival.mockImplementation((socket, bytes) => {
-        data(socket, bytes);
-        if (Buffer.from(bytes).includes("last bytes")) lookup.resolve(undefined);
+  describe.each(["TLSv1.2", "TLSv1.3"] as const)(
+    "while it looks up the name of a client with %s",
+    (version) => {
+      /** Starts a port whose first lookup ends when the test says so. */
+      async function serveWithLookup() {
+        const echo = await serveEcho(configOf({ checksClientHosts: true, versions: [version] }));
+        const lookup = Promise.withResolvers<string | undefined>();
+        const find = spyOn(echo.identity, "findClientHostProblem");
+        find.mockResolvedValue(undefined as never).mockReturnValueOnce(lookup.promise);
+        /** Another client is served meanwhile, so the server has had its chance to read from the first. */
+        const endLookup = async (problem?: string) => {
+          await until("the lookup", () => find.mock.calls.length > 0);
+          expect(await exchange(echo.port, "bystander", client)).toBe("bystander");
+          lookup.resolve(problem);
+        };
+        return { ...echo, endLookup };
+      }
+
+      test("leaves megabytes in the socket, and then passes them on", async () => {
+        using reads = spyOn(socketHandlers, "data");
+        const { port, endLookup, served } = await serveWithLookup();
+        let earlyBytes = 0;
+        reads.mockImplementation((socket, bytes) => {
+          if (served.length < 2) earlyBytes += bytes.length;
+          socket.data.onRawData(bytes);
+        });
+        const sent = Buffer.alloc(4_000_000, "0123456789a");
+        const socket = connectTls({ host: "127.0.0.1", port, ca: pem("ca.pem"), ...client });
+        socket.write(sent);
+        await endLookup();
+        let at = 0;
+        for await (const part of socket) {
+          expect(sent.subarray(at, at += part.length).equals(part)).toBe(true);
+          if (at === sent.length) break;
+        }
+        expect(at).toBe(sent.length);
+        // Bun reads at most 512 KiB at once, and reports them both encrypted and decrypted.
+        expect(earlyBytes).toBeLessThan(1_100_000);
       });
-      const socket = connectTls({ host: "127.0.0.1", port, ca: pem("ca.pem"), ...client }).on(
-        "error",
-        () => {},
-      );
-      socket.write("last bytes".padStart(size));
-      await new Promise((done) => socket.on("data", done).on("close", done));
-      socket.destroy();
-      expect(served).toHaveLength(count);
+
+      test("keeps the client's end for later", async () => {
+        const { port, endLookup, refused } = await serveWithLookup();
+        const [reply] = await Promise.all([exchange(port, "ruok", client), endLookup()]);
+        expect([reply, refused]).toEqual(["ruok", []]);
+      });
+
+      test("passes nothing on if the name turns out wrong", async () => {
+        const { port, endLookup, served, refused, counts } = await serveWithLookup();
+        const [reply] = await Promise.all([exchange(port, "ruok", client), endLookup("a wrong name")]);
+        expect([reply, served.length, refused[0].reason]).toEqual(["", 1, "a wrong name"]);
+        expect(counts).toEqual({ pending: 0, failed: 1, exceeded: 0 });
+      });
     },
   );
 
