@@ -18,7 +18,7 @@ import { basename, join } from "node:path";
 import { unzipSync } from "fflate";
 import { runProcess, runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
-import { ensureCached, runApt, runPip, unpackDebianPackages } from "./install.ts";
+import { ensureCached, fetchAptLists, runPip, unpackDebianPackages } from "./install.ts";
 
 const debianRelease = "trixie";
 /** Has `libstdc++` and `libgcc_s` of Alpine 3.20. */
@@ -85,30 +85,10 @@ export async function runOn(directory: string, script: string): Promise<string> 
 function ensurePackages(): string {
   return ensureCached("bare-systems", (directory) => {
     for (const name of ["debian", "alpine"]) mkdirSync(join(directory, name));
-    downloadDebian(join(directory, "debian"), ["busybox-static", "libc6", "musl"]);
+    const lists = fetchAptLists("deb", debianRelease);
+    unpackDebianPackages(["busybox-static", "libc6", "musl"], join(directory, "debian"), lists);
     downloadAlpine(join(directory, "alpine"));
   });
-}
-
-/** Uses lists of its own, so that the packages of this machine stay as they are. */
-function downloadDebian(directory: string, packages: readonly string[]): void {
-  const mirrors = runApt(["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
-  const scratch = makeTempDir();
-  const lists = join(scratch, "lists");
-  mkdirSync(join(lists, "partial"), { recursive: true });
-  const sources = join(scratch, "sources.list");
-  const key = "/usr/share/keyrings/debian-archive-keyring.gpg";
-  writeFileSync(sources, `deb [signed-by=${key}] ${mirrors.split("\n")[0]} ${debianRelease} main\n`);
-  const options = [
-    `Dir::Etc::SourceList=${sources}`,
-    "Dir::Etc::SourceParts=-",
-    `Dir::State::Lists=${lists}`,
-    `Dir::Cache=${scratch}`,
-    "APT::Sandbox::User=root",
-    "Acquire::Languages=none",
-  ].flatMap((option) => ["-o", option]);
-  runApt([...options, "update"]);
-  unpackDebianPackages(packages, directory, options);
 }
 
 function downloadAlpine(directory: string): void {

@@ -2,13 +2,15 @@
  * The other clients of the interop suite: how they are installed, and how the checks of a program that uses
  * one become tests.
  */
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { runProcess, runProcessSync } from "../kit/process.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 import { type ApacheVersion, ensureApache, quickJvmFlags } from "./apache_install.ts";
+import { ensureCClient } from "./c_client_install.ts";
 import { ensureCached, ensureDebianPackages, ensureProgram } from "./install.ts";
-import { startTarget } from "./target.ts";
+import { startTarget, usualTransports } from "./target.ts";
 
 const debianJars = "/usr/share/java";
 const debianPython = "/usr/bin/python3";
@@ -72,6 +74,15 @@ export function goProgram(): string[] {
   return [join(built, "client")];
 }
 
+/** Builds test/interop/c, once for all tests. @returns Its command. */
+export function cProgram(): string[] {
+  const source = join(import.meta.dir, "c", "client.c");
+  const built = ensureCached(`c-client/${hashFiles([source])}`, (cwd) => {
+    runProcessSync(["cc", "-o", "client", source, ...ensureCClient()], { cwd, mustSucceed: true });
+  });
+  return [join(built, "client")];
+}
+
 function hashFiles(paths: readonly string[], salt = ""): string {
   return Bun.hash([salt, ...paths.map((path) => readFileSync(path, "utf8"))].join()).toString(16);
 }
@@ -89,14 +100,34 @@ export function apacheProgram(version: ApacheVersion, mainClass: string, ...args
   return ["java", silence, ...quickJvmFlags, utf8, "-cp", jars.join(delimiter), mainClass, ...args];
 }
 
+const tlsEnv = { CLIENT_CA: locateStore("ca.pem"), CLIENT_IDENTITY: locateStore("client.pem") };
+const tlsJvmFlags = [
+  "-Dzookeeper.client.secure=true",
+  "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
+  "-Dzookeeper.ssl.protocol=TLSv1.3",
+  `-Dzookeeper.ssl.trustStore.location=${tlsEnv.CLIENT_CA}`,
+  `-Dzookeeper.ssl.keyStore.location=${tlsEnv.CLIENT_IDENTITY}`,
+];
+
 /**
- * Starts the server under test, runs a program against it and makes each line "ok NAME" or "FAIL NAME: why"
- * a test of its own. Call it from a test file's body, with await.
+ * For each transport, starts the server under test, runs a program against it and makes each line "ok NAME"
+ * or "FAIL NAME: why" a test of its own. Call it from a test file's body, with await.
  */
-export async function testsOfProgram(program: readonly string[]): Promise<void> {
-  await using server = await startTarget();
-  const { out, err } = await runProcess([...program, server.address], { timeoutMs: programMaxMs });
-  const details = `${out}\n${err.slice(-4000)}\n${server.log().slice(-4000)}`;
+export async function testsOfProgram(
+  [program, ...args]: readonly string[],
+  transports = usualTransports,
+): Promise<void> {
+  for (const transport of transports) {
+    await using server = await startTarget(transport);
+    const flags = transport.tls && program === "java" ? tlsJvmFlags : [];
+    const options = { env: transport.tls && tlsEnv, timeoutMs: programMaxMs };
+    const { out, err } = await runProcess([program, ...flags, ...args, server.address], options);
+    const details = `${out}\n${err.slice(-4000)}\n${server.log().slice(-4000)}`;
+    describe(transport.name, () => defineTestsFromOutput(out, details));
+  }
+}
+
+function defineTestsFromOutput(out: string, details: string): void {
   const lines = out.split("\n").filter((line) => line.length > 0);
   for (const line of lines) {
     const [, verdict, name, why] = /^(ok|FAIL) (.*?)(?:: (.*))?$/.exec(line) ?? [];

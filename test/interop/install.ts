@@ -1,5 +1,5 @@
 /** Installs the programs that tests need. Several test files may do so at the same time. */
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { root } from "../../packaging/repository.ts";
@@ -46,6 +46,31 @@ export function runApt(words: readonly string[], cwd?: string): string {
   // An update fails if any one source does, which need not be a source of these packages.
   runInstaller(["apt-get", "update"], { mustSucceed: false });
   return runInstaller(command, options).out;
+}
+
+/**
+ * Fetches the lists of a Debian release into a temporary directory. Those of this machine stay as they are.
+ *
+ * @returns The options with which apt-get uses them.
+ */
+export function fetchAptLists(kind: "deb" | "deb-src", release: string): string[] {
+  const mirrors = runApt(["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
+  const scratch = makeTempDir();
+  const lists = join(scratch, "lists");
+  mkdirSync(join(lists, "partial"), { recursive: true });
+  const sources = join(scratch, "sources.list");
+  const key = "/usr/share/keyrings/debian-archive-keyring.gpg";
+  writeFileSync(sources, `${kind} [signed-by=${key}] ${mirrors.split("\n")[0]} ${release} main\n`);
+  const options = [
+    `Dir::Etc::SourceList=${sources}`,
+    "Dir::Etc::SourceParts=-",
+    `Dir::State::Lists=${lists}`,
+    `Dir::Cache=${scratch}`,
+    "APT::Sandbox::User=root",
+    "Acquire::Languages=none",
+  ].flatMap((option) => ["-o", option]);
+  runApt([...options, "update"]);
+  return options;
 }
 
 /** Installs Debian packages, unless `isPresent` holds. @throws {Error} With what to install by hand. */

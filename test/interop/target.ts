@@ -3,7 +3,9 @@
  * itself.
  */
 import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { type Flavor, type RunningServer, startServer } from "../kit/server.ts";
+import { locateStore } from "../kit/tls_stores.ts";
 import { apacheVersions } from "./apache_install.ts";
 
 /** Names of all flavours. */
@@ -34,16 +36,61 @@ export const target: Flavor = chosenTarget();
 /** zoo.cfg of a server that programs of ours drive: quick ticks, TTL nodes on. */
 const clientTestCfg: Record<string, string> = {
   tickTime: "400",
-  maxSessionTimeout: "60000",
+  maxSessionTimeout: "3600000",
   extendedTypesEnabled: "true",
 };
 
 /** Settings that Apache takes only as system properties, and Zoon from zoo.cfg. */
 const reaperCfg: Record<string, string> = { "znode.container.checkIntervalMs": "300" };
 
-/** Starts the server under test for programs of ours. */
-export function startTarget(): Promise<RunningServer> {
-  return startServer({ flavor: target, cfg: clientTestCfg, properties: reaperCfg });
+/** How clients reach the server. */
+export interface Transport {
+  readonly name: string;
+  readonly tls?: "TLSv1.2" | "TLSv1.3";
+  /** TLS is on the ordinary client port. */
+  readonly isUnified?: boolean;
+  /** More flags of `zoon server`. */
+  readonly flags?: readonly string[];
+}
+
+export const usualTransports: readonly Transport[] = [
+  { name: "without TLS" },
+  { name: "over TLS 1.3", tls: "TLSv1.3" },
+];
+
+/** For the clients that depend on how messages are divided into TLS records. */
+export const allTransports: readonly Transport[] = [...usualTransports, {
+  name: "over TLS 1.2, with port unification and workers",
+  tls: "TLSv1.2",
+  isUnified: true,
+  flags: ["--workers", "2"],
+}];
+
+const tlsCfg = {
+  "ssl.keyStore.location": locateStore("plain.pem"),
+  "ssl.trustStore.location": locateStore("ca.pem"),
+  secureClientPortAddress: "127.0.0.1",
+  // Only Apache needs these two.
+  serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
+  "ssl.authProvider": "x509",
+};
+
+/** Starts the server under test for programs of ours. Its `address` is that of the transport. */
+export async function startTarget(
+  { tls, isUnified = false, flags }: Partial<Transport> = {},
+): Promise<RunningServer> {
+  const start = (cfg = {}) =>
+    startServer({ flavor: target, cfg: { ...clientTestCfg, ...cfg }, properties: reaperCfg, flags });
+  if (tls === undefined) return await start();
+  const secureClientPort = String(await freePort());
+  const server = await start({
+    ...tlsCfg,
+    secureClientPort,
+    "ssl.protocol": tls,
+    "ssl.enabledProtocols": tls,
+    "client.portUnification": String(isUnified),
+  });
+  return isUnified ? server : Object.assign(server, { address: `${server.host}:${secureClientPort}` });
 }
 
 function chosenTarget(): Flavor {

@@ -11,31 +11,28 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// Connects without TLS, with it, and with a certificate, and prints "NAME ID…", the ids that the server
-// knows. This client has no TLS of its own, but takes a dialer.
-func logIn(ca, identity string) {
-	trusted := x509.NewCertPool()
+// This client has no TLS of its own, but takes a dialer. Each identity is a file with a key and a certificate.
+func makeTLSDialer(ca string, identities ...string) zk.Dialer {
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
 	text, err := os.ReadFile(ca)
 	must(err)
-	trusted.AppendCertsFromPEM(text)
-	own, err := tls.LoadX509KeyPair(identity, identity)
-	must(err)
-	for _, way := range []struct {
-		name   string
-		config *tls.Config
-	}{
-		{"plain", nil},
-		{"tls", &tls.Config{RootCAs: trusted}},
-		{"certificate", &tls.Config{RootCAs: trusted, Certificates: []tls.Certificate{own}}},
-	} {
-		dial := net.DialTimeout
-		if way.config != nil {
-			dial = func(network, address string, timeout time.Duration) (net.Conn, error) {
-				return tls.DialWithDialer(&net.Dialer{Timeout: timeout}, network, address, way.config)
-			}
-		}
-		fmt.Println(way.name, idsOf(way.name, dial))
+	config.RootCAs.AppendCertsFromPEM(text)
+	for _, identity := range identities {
+		own, err := tls.LoadX509KeyPair(identity, identity)
+		must(err)
+		config.Certificates = append(config.Certificates, own)
 	}
+	return func(network, address string, timeout time.Duration) (net.Conn, error) {
+		// The client would allow one second, which is too short for a handshake on a busy machine.
+		return tls.Dial(network, address, config)
+	}
+}
+
+// Connects without TLS, with it, and with a certificate, and prints "NAME ID…", the ids that the server knows.
+func logIn(ca, identity string) {
+	fmt.Println("plain", idsOf("plain", net.DialTimeout))
+	fmt.Println("tls", idsOf("tls", makeTLSDialer(ca)))
+	fmt.Println("certificate", idsOf("certificate", makeTLSDialer(ca, identity)))
 }
 
 func idsOf(name string, dial zk.Dialer) string {

@@ -1,11 +1,13 @@
 // Drives a server with the Go client, each check below a root of its own.
 //
-// Argument: host:port. Prints "ok NAME" or "FAIL NAME: why" for each check, then "done".
+// Argument: host:port. Prints "ok NAME" or "FAIL NAME: why" for each check, then "done". With CLIENT_CA and
+// CLIENT_IDENTITY in the environment it connects by TLS.
 package main
 
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"reflect"
 	"sort"
@@ -26,6 +28,7 @@ type check struct {
 }
 
 var address = os.Args[1]
+var clientCA = os.Getenv("CLIENT_CA")
 
 func equal(expected, actual interface{}) {
 	if !reflect.DeepEqual(expected, actual) {
@@ -46,7 +49,12 @@ func refused(expected, err error) {
 }
 
 func connect() *zk.Conn {
-	conn, events, err := zk.Connect([]string{address}, 30*time.Second, zk.WithLogger(quiet{}))
+	dial := net.DialTimeout
+	if clientCA != "" {
+		dial = makeTLSDialer(clientCA, os.Getenv("CLIENT_IDENTITY"))
+	}
+	// The session's timeout is so long that no ping frees a reply that is stuck in the client.
+	conn, events, err := zk.Connect([]string{address}, time.Hour, zk.WithLogger(quiet{}), zk.WithDialer(dial))
 	must(err)
 	for event := range events {
 		if event.State == zk.StateHasSession {
@@ -251,9 +259,12 @@ func main() {
 		{"Lock has one holder at a time", lock},
 		{"digest credentials give access to what they protect", digest},
 		{"ephemerals are deleted with their session", ephemerals},
-		{"four-letter words are understood", words},
 	} {
 		try(one, create(conn, fmt.Sprintf("%s/%d", base, i), 0))
+	}
+	// The client's functions for words take no dialer.
+	if clientCA == "" {
+		try(check{"four-letter words are understood", words}, base)
 	}
 	fmt.Println("done")
 }

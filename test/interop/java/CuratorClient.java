@@ -38,7 +38,8 @@ public final class CuratorClient {
         CuratorFramework client = CuratorFrameworkFactory.builder()
             .connectString(connectString)
             .namespace(namespace)
-            .sessionTimeoutMs(30_000)
+            // So long that no ping frees a reply that is stuck in the client.
+            .sessionTimeoutMs(3_600_000)
             .connectionTimeoutMs(30_000)
             .retryPolicy(new RetryNTimes(50, 100))
             .build();

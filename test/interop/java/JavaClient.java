@@ -37,7 +37,13 @@ import org.apache.zookeeper.data.Stat;
  * tickTime 400 or less, TTL nodes and a container check every second or faster.
  */
 public final class JavaClient {
-    private static final int SESSION_TIMEOUT_MS = 30_000;
+    /** So long that no ping frees a reply that is stuck in the client. */
+    private static final int SESSION_TIMEOUT_MS = 3_600_000;
+    private static final boolean USES_TLS = Boolean.getBoolean("zookeeper.client.secure");
+    /** All permissions for anna:secret. With TLS, "auth" would include the certificate that all clients share. */
+    private static final ACL OWNER = USES_TLS
+        ? new ACL(Perms.ALL, new Id("digest", "anna:Wap/fLaD11BLJBT+7fkDcVxaT7c="))
+        : CREATOR_ALL_ACL.get(0);
     private static String address;
     private static final AtomicInteger roots = new AtomicInteger();
 
@@ -193,7 +199,7 @@ public final class JavaClient {
                 () -> zk.create("/i", null, Collections.emptyList(), CreateMode.PERSISTENT));
             refused(Code.INVALIDACL, () -> zk.create("/i", null,
                 Arrays.asList(new ACL(Perms.ALL, new Id("nobody-knows", "x"))), CreateMode.PERSISTENT));
-            refused(Code.INVALIDACL, () -> zk.create("/i", null, CREATOR_ALL_ACL, CreateMode.PERSISTENT));
+            if (!USES_TLS) refused(Code.INVALIDACL, () -> zk.create("/i", null, CREATOR_ALL_ACL, CreateMode.PERSISTENT));
             refused(Code.NOTEMPTY, () -> zk.delete("/a", -1));
             refused(Code.BADVERSION, () -> zk.delete("/a/b", 7));
             refused(Code.BADVERSION, () -> zk.setData("/a", null, 7));
@@ -390,7 +396,7 @@ public final class JavaClient {
         String root = freshRoot();
         try (Client owner = new Client(root); Client stranger = new Client(root)) {
             owner.zk.addAuthInfo("digest", bytes("anna:secret"));
-            owner.zk.create("/a", bytes("0"), CREATOR_ALL_ACL, CreateMode.PERSISTENT);
+            owner.zk.create("/a", bytes("0"), Arrays.asList(OWNER), CreateMode.PERSISTENT);
             refused(Code.NOAUTH, () -> stranger.zk.getData("/a", false, null));
             refused(Code.NOAUTH, () -> stranger.zk.setData("/a", null, -1));
             refused(Code.NOAUTH, () -> stranger.zk.create("/a/b", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT));
@@ -412,7 +418,7 @@ public final class JavaClient {
         try (Client owner = new Client(root); Client stranger = new Client(root)) {
             owner.zk.addAuthInfo("digest", bytes("anna:secret"));
             List<ACL> mixed = Arrays.asList(
-                new ACL(Perms.ALL, new Id("auth", "")), new ACL(Perms.READ, new Id("world", "anyone")),
+                OWNER, new ACL(Perms.READ, new Id("world", "anyone")),
                 new ACL(Perms.READ | Perms.WRITE, new Id("ip", "127.0.0.0/8")));
             owner.zk.create("/a", null, OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             Checks.equal(1, owner.zk.setACL("/a", mixed, 0).getAversion());
@@ -434,6 +440,7 @@ public final class JavaClient {
             List<String> names = new ArrayList<>();
             for (ClientInfo info : c.zk.whoAmI()) names.add(info.getAuthScheme() + ":" + info.getUser());
             Collections.sort(names);
+            Checks.equal(USES_TLS, names.remove("x509:CN=cli,O=Zoon"));
             Checks.equal(Arrays.asList("digest:anna", "ip:127.0.0.1"), names);
         }
     }

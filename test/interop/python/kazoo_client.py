@@ -1,11 +1,12 @@
 """Drives a server with kazoo, each check below a chroot of its own.
 
 Arguments: host:port, and optionally a part of the names of the checks to run. Prints "ok NAME" or
-"FAIL NAME: why" for each, then "done".
+"FAIL NAME: why" for each, then "done". With CLIENT_CA and CLIENT_IDENTITY in the environment it connects by TLS.
 """
 
 import logging
 import os
+import signal
 import socket
 import sys
 import threading
@@ -22,11 +23,18 @@ from kazoo.exceptions import (
     NotEmptyError,
     RolledBackError,
 )
+from kazoo.recipe.cache import TreeCache
 from kazoo.retry import KazooRetry
 from kazoo.security import make_digest_acl
 
 ADDRESS = sys.argv[1]
 CHECKS = []
+# So long that no ping frees a reply that is stuck in the client.
+SESSION_SECONDS = 3600.0
+# Only a check that has stalled reaches this limit.
+CHECK_MAX_SECONDS = 120
+IDENTITY = os.environ.get("CLIENT_IDENTITY")
+TLS = dict(use_ssl=True, ca=os.environ["CLIENT_CA"], certfile=IDENTITY, keyfile=IDENTITY) if IDENTITY else {}
 
 
 def check(name):
@@ -60,9 +68,9 @@ class Clients:
         self.new(chroot="").create(self.root)
 
     def new(self, address=ADDRESS, chroot=None, **options):
-        options.setdefault("timeout", 30.0)
+        options.setdefault("timeout", SESSION_SECONDS)
         root = self.root if chroot is None else chroot
-        client = KazooClient(hosts=address + root, **options)
+        client = KazooClient(hosts=address + root, **TLS, **options)
         client.start(timeout=30)
         self.clients.append(client)
         return client
@@ -180,6 +188,27 @@ def watches(clients):
     eventually("the child", lambda: lists[-1] == ["a", "b"])
     other.delete("/a")
     eventually("the end", lambda: datas[-1] is None and lists[-1] == ["b"])
+
+
+@check("a set of a watched znode gets its event and its reply")
+def own_watch(clients):
+    zk, seen = clients.new(), []
+    zk.get("/", watch=lambda event: seen.append(event.type))
+    equal(1, zk.set("/", b"1").version)
+    eventually("the event", lambda: seen == ["CHANGED"])
+
+
+@check("TreeCache loads small and large znodes")
+def tree_cache(clients):
+    zk = clients.new()
+    values = {"/tree/%d" % i: b"x" * (10, 20000, 500000)[i % 3] for i in range(60)}
+    for path, value in values.items():
+        zk.create(path, value, makepath=True)
+    cache = TreeCache(zk, "/tree")
+    cache.start()
+    eventually("all znodes", lambda: all(cache.get_data(path) for path in values))
+    equal(True, all(cache.get_data(path).data == value for path, value in values.items()))
+    cache.close()
 
 
 @check("a transaction is all or nothing")
@@ -346,12 +375,19 @@ def words(clients):
     equal(True, b"Mode: " in zk.command(b"srvr").encode())
 
 
+def end_stalled(name):
+    print("FAIL %s: stalled" % name, flush=True)
+    os._exit(1)
+
+
 def main():
     logging.basicConfig(level=logging.ERROR)
     only = sys.argv[2] if len(sys.argv) > 2 else ""
     for name, function in CHECKS:
         if only not in name:
             continue
+        signal.signal(signal.SIGALRM, lambda *_: end_stalled(name))
+        signal.alarm(CHECK_MAX_SECONDS)
         clients = Clients()
         try:
             function(clients)
