@@ -1,7 +1,15 @@
 export const wrongKeyPassword = "the password of its key is wrong or missing";
+export const unsupportedKeyCipher = "its key is encrypted with an unsupported cipher or hash. " +
+  'In a PEM file, replace the key with the output of "openssl pkcs8 -topk8 -provider legacy ' +
+  '-provider default -in FILE" of OpenSSL 3. Convert a PKCS12 store with ' +
+  '"keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12" of Java 17';
 
 /** Explanations of OpenSSL and BoringSSL errors, matched by words in their messages and codes. */
 const reasons: readonly (readonly [RegExp, string])[] = [
+  [
+    /pkcs8 routines.*(?:unknown|unsupported)|unsupported encryption|envelope routines::unsupported$/,
+    unsupportedKeyCipher,
+  ],
   [/decrypt|passphrase|password|interrupted/, wrongKeyPassword],
   [/key values mismatch|key type mismatch/, "the key does not match the certificate"],
   [/key too small|md too weak/, "the key or its signature is too weak for TLS"],

@@ -8,6 +8,7 @@ import { passwordVariable } from "../../../cli/lib/kit/connect/tls_flags.ts";
 import { CertificateFiles } from "../../../cli/lib/server_files/certificate_files.ts";
 import { expectFailure } from "../../kit/failure.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
+import { locateStore } from "../../kit/tls_stores.ts";
 
 const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const terms = { days: 1, renew: false };
@@ -47,4 +48,19 @@ test("the message for a damaged key that is not encrypted names no password", ()
   expect(() => loadTlsOptions({ ZOON_CERT: key })).toThrow(
     /: a key or certificate is damaged, or has an unknown format$/,
   );
+});
+
+test("the message for a key with an unsupported cipher names the cipher, and no password", () => {
+  // Made by openssl pkcs8 -topk8 -v1 PBE-MD5-DES.
+  const pkcs8 = locateStore("md5_des.pem");
+  const sec1 = privateKey.export({
+    type: "sec1",
+    format: "pem",
+    cipher: "aes-256-cbc",
+    passphrase: "changeit",
+  });
+  for (const key of [pkcs8, String(sec1).replace("AES-256", "CAMELLIA-256")]) {
+    expect(() => loadTlsOptions({ ZOON_CERT: key, [passwordVariable]: "changeit" }))
+      .toThrow(/cannot be used: its key is encrypted with an unsupported cipher.*openssl pkcs8/);
+  }
 });
