@@ -1,12 +1,22 @@
 /** `zoon upgrade-check` on servers and on files. */
-import { mkdirSync, readdirSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import type { ServerEvidence } from "../../cli/lib/servers/server_evidence.ts";
 import { changesFromApache, planUpgrade } from "../../cli/monitor/upgrade_check/plan.ts";
+import { runProcessSync } from "../kit/process.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
-import { startZoon } from "../kit/zoon.ts";
+import { locateStore } from "../kit/tls_stores.ts";
+import { startZoon, zoonBinary } from "../kit/zoon.ts";
 import { WireSession } from "../wire/session.ts";
 import { reserve } from "../kit/reserve.ts";
 
@@ -117,3 +127,40 @@ test("the files of a member do not show that its ensemble has Apache servers", a
   const { out } = await startZoon(["upgrade-check", conf]).ended;
   expect(out).toMatch(/^If the ensemble still has Apache servers, first restart each /m);
 });
+
+/** @param name A file in test/unit/tls/stores. */
+function configureKeyStore(name: string) {
+  const conf = makeTempDir();
+  const store = join(conf, name);
+  copyFileSync(locateStore(name), store);
+  writeFileSync(
+    join(conf, "zoo.cfg"),
+    `dataDir=${conf}\nsecureClientPort=2281\nssl.clientAuth=none\n` +
+      `ssl.keyStore.location=${store}\nssl.keyStore.password=changeit\n`,
+  );
+  return { conf, store };
+}
+
+test("a key store with which the server would not start is an obstacle", async () => {
+  expect(await check(configureKeyStore("plain.pem").conf)).toMatchObject({ code: 0 });
+  const { conf, store } = configureKeyStore("md5_des.pem");
+  expect(await check(conf)).toMatchObject({
+    code: 1,
+    plan: { obstacles: [{ where: store, seen: expect.stringContaining("unsupported cipher") }] },
+  });
+});
+
+const isRoot = process.getuid?.() === 0;
+
+test.skipIf(isRoot && Bun.which("setpriv") === null)(
+  "a key store that this user may not read is unchecked",
+  () => {
+    const { conf, store } = configureKeyStore("plain.pem");
+    chmodSync(store, 0);
+    const unprivileged = isRoot ? ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] : [];
+    expect(runProcessSync([...unprivileged, zoonBinary, "upgrade-check", conf])).toMatchObject({
+      code: 0,
+      out: expect.stringContaining(`Not checked:\n  ${store}: `),
+    });
+  },
+);

@@ -122,7 +122,7 @@ export function checkConfig(
   return { config, findings };
 }
 
-function createCollector(findings: Finding[], zooCfg: string): AddFinding {
+export function createCollector(findings: Finding[], zooCfg: string): AddFinding {
   return (severity, seen, advice, where = zooCfg) => void findings.push({ severity, where, seen, advice });
 }
 

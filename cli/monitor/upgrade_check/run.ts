@@ -24,6 +24,7 @@ import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/
 import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import { judgeCharset } from "./charset.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
+import { checkTlsFiles } from "./tls_files.ts";
 import { checkTreeFitsLimit } from "./tree_fit.ts";
 
 /** Values of the flags of `zoon upgrade-check`. */
@@ -40,7 +41,7 @@ export async function runUpgradeCheck(
   target: string,
   { timeout, json }: UpgradeCheckFlags,
 ): Promise<ExitCode> {
-  const plan = existsSync(target) ? planForFiles(target) : await planForServers(target, timeout);
+  const plan = existsSync(target) ? await planForFiles(target) : await planForServers(target, timeout);
   const mayGo = plan.obstacles.length === 0;
   writeOut(json === true ? `${JSON.stringify({ mayUpgrade: mayGo, ...plan })}\n` : formatUpgradePlan(plan));
   return mayGo ? ExitCode.done : ExitCode.failed;
@@ -70,7 +71,7 @@ function findZooCfg(directory: string): string {
   }
 }
 
-function planForFiles(path: string): UpgradePlan {
+async function planForFiles(path: string): Promise<UpgradePlan> {
   const zooCfg = statSync(path).isDirectory() ? findZooCfg(path) : path;
   const isDataDir = !existsSync(zooCfg) && existsSync(join(path, "version-2"));
   if (!existsSync(zooCfg) && !isDataDir) {
@@ -97,6 +98,8 @@ function planForFiles(path: string): UpgradePlan {
       obstacles.push({ severity: "error", where: `${line}`, seen, advice: `${remedy}` });
     }
   }
+  const { obstacles: tlsObstacles, unchecked } = await checkTlsFiles(config, zooCfg);
+  obstacles.push(...tlsObstacles);
   if (obstacles.length > 0) return { obstacles, order: [], changes };
   if (isObserverMaster(config)) {
     const advice = `${observerMasterAdvice}. Then remove it here`;
@@ -107,7 +110,7 @@ function planForFiles(path: string): UpgradePlan {
     };
   }
   try {
-    return planForData(config, changes);
+    return { ...planForData(config, changes), ...unchecked.length > 0 && { unchecked } };
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     const seen = `${error.path}: ${error.reason}`;
@@ -186,7 +189,7 @@ function isObserverMaster({ settings, ensemble, serverId }: ServerConfig): boole
   return isVoter && Number(settings.observerMasterPort ?? settings["zookeeper.observerMasterPort"]) > 0;
 }
 
-function formatUpgradePlan({ obstacles, first, order, changes, data }: UpgradePlan): string {
+function formatUpgradePlan({ obstacles, unchecked, first, order, changes, data }: UpgradePlan): string {
   const lines: string[] = [];
   if (data !== undefined) lines.push(data);
   if (first !== undefined) lines.push(data === undefined ? `First ${first}.` : `${first}.`);
@@ -206,6 +209,13 @@ function formatUpgradePlan({ obstacles, first, order, changes, data }: UpgradePl
     );
   } else {
     lines.push(data === undefined ? "All servers run this version." : "Nothing prevents the upgrade.");
+  }
+  if (unchecked !== undefined) {
+    lines.push(
+      "Not checked:",
+      ...unchecked.map((path) => `  ${path}: this user may not read it`),
+      "    → to check all TLS files, run this command again as the server's user",
+    );
   }
   if (changes.length > 0) lines.push("What changes:", ...changes.map((change) => `  ${change}`));
   return `${lines.join("\n")}\n`;
