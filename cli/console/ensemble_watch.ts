@@ -193,7 +193,7 @@ export class EnsembleWatch {
     server.answered = now;
     const all = this.#servers.map(({ answered }) => answered);
     const sickness = now.sickness ? { cause: now.sickness.cause, text: explainSickness(now.sickness) } : null;
-    const differs = findDigestMismatches([now]).find(({ severity }) => severity === "error");
+    const differs = findDigestMismatches([now], all).find(({ severity }) => severity === "error");
     const mismatch = differs === undefined ? null : `${differs.seen}. Next: ${differs.advice}`;
     if (report === undefined) {
       if (this.#ensembleDir !== null) await this.#fetchLauncherStatus(this.#ensembleDir);

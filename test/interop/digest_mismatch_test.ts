@@ -143,6 +143,10 @@ zoonTest(
       const lasting = await runDuring(write, ["upgrade-check", right.address, "--timeout", "1m"]);
       expect(lasting).toMatchObject({ code: 1, out: expect.stringContaining("→ save a backup") });
 
+      // The leader has counted mismatches at its start, and matches its own digests since.
+      const alone = await runDuring(write, ["upgrade-check", wrong.address, "--timeout", "1m"]);
+      expect(alone).toMatchObject({ code: 1, out: expect.stringContaining("name all members") });
+
       // The trees are equal from here on. Every 128th txn has a hash.
       await zk.delete("/value");
       await Promise.all(Array.from({ length: 128 }, write));

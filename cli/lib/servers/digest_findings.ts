@@ -9,11 +9,17 @@ import type { ServerEvidence } from "./server_evidence.ts";
 import { parseDigestState } from "./server_report.ts";
 
 const writesDecideAdvice = "writes will decide whether the mismatch has ended, as Apache also counts some " +
-  "while it catches up. Ask again while a client changes a znode. If the mismatch stays, ";
+  "while it catches up. Ask again while a client changes a znode";
+const nameAllAdvice =
+  "a leader always matches its own digests, so only a follower's mntr can show that the " +
+  "mismatch has ended. Ask again, and name all members";
 
-export function findDigestMismatches(asked: readonly ServerEvidence[]): Finding[] {
-  // Under a leader that writes no digests, every count stands still.
-  const isUnchecked = asked.some((each) => each.report?.mode === "leader" && hasDigestsOff(each));
+/** @param all All servers that were asked, if the findings are wanted for only some of them. */
+export function findDigestMismatches(asked: readonly ServerEvidence[], all = asked): Finding[] {
+  const isLeaderAlone = asked.some(({ report }) => report?.mode === "leader") && !all.some(checksLeader);
+  // A leader's count always stands still. Under a leader that writes no digests, every count does.
+  const isUnchecked = isLeaderAlone ||
+    asked.some((each) => each.report?.mode === "leader" && hasDigestsOff(each));
   const servers = isUnchecked ? asked.map((each) => ({ ...each, countTrend: undefined })) : asked;
   const { standalone = [], members = [] } = Object.groupBy(
     servers,
@@ -24,15 +30,16 @@ export function findDigestMismatches(asked: readonly ServerEvidence[]): Finding[
     ...servers.flatMap(findWorkerMismatches),
   ];
   const sides = compareDigests(servers) ?? compareCounts(members);
-  if (sides === undefined) return [...findings, ...findPastMismatches(servers)];
+  if (sides === undefined) return [...findings, ...findPastMismatches(servers, isLeaderAlone)];
   const differing = members.filter(reportsLastingMismatch);
   const mayHaveEnded = differing.length > 0 &&
     differing.every(({ countTrend }) => countTrend?.hasGrown === false);
+  const askAgain = isLeaderAlone && differing.length > 0 ? nameAllAdvice : mayHaveEnded && writesDecideAdvice;
   return [...findings, {
     severity: "error",
     where: sides.where,
     seen: `${sides.seen}. The leader or the majority may be the wrong side`,
-    advice: (mayHaveEnded ? writesDecideAdvice : "") +
+    advice: (askAgain ? `${askAgain}. If the mismatch stays, ` : "") +
       "save a backup of each side with zoon backup save, and compare the sides with zoon diff --stats at " +
       `one zxid. Until then, restart or empty no server. For the steps, ${seeMismatchSteps}`,
   }];
@@ -70,6 +77,13 @@ function hasDigestsOff({ digests }: ServerEvidence): boolean {
   return digests?.values().next().value === "0";
 }
 
+/** True for a learner that compares its tree with the leader's digests, and has reported the result. */
+function checksLeader(server: ServerEvidence): boolean {
+  const { report, figures } = server;
+  return (report?.mode === "follower" || report?.mode === "observer") && figures !== undefined &&
+    !hasDigestsOff(server);
+}
+
 /** Groups servers by the newest zxid that all their replies to `hash` have. Those list every 128th txn. */
 function compareDigests(servers: readonly ServerEvidence[]): Sides | undefined {
   const known = servers.filter((each) => (each.digests?.size ?? 0) > 0 && !hasDigestsOff(each));
@@ -100,7 +114,7 @@ function compareCounts(servers: readonly ServerEvidence[]): Sides | undefined {
 }
 
 /** A server that rejoins a wrong leader may get its tree. So a mismatch that has ended still gets a note. */
-function findPastMismatches(servers: readonly ServerEvidence[]): Finding[] {
+function findPastMismatches(servers: readonly ServerEvidence[], isLeaderAlone: boolean): Finding[] {
   const past = servers.filter(({ figures, countTrend }) =>
     parseDigestState(figures).digestDiffers === false || countTrend?.step === "ended"
   );
@@ -108,7 +122,8 @@ function findPastMismatches(servers: readonly ServerEvidence[]): Finding[] {
     severity: "note",
     where: listNames(past),
     seen: "there was a digest mismatch at earlier txns, but there is none now",
-    advice: `if you do not know its cause, ${seeMismatchSteps}`,
+    advice: (isLeaderAlone ? `${nameAllAdvice}. If` : "if") +
+      ` you do not know its cause, ${seeMismatchSteps}`,
   }];
 }
 

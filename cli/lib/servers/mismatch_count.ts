@@ -38,13 +38,14 @@ export async function watchMismatchCounts(
   }));
   return await Promise.all(servers.map(async (server, at) => {
     if (!server.isServing) return server;
-    const { digests = server.digests } = await examineServer(
+    // The write that left the leader's count unchanged may have caused a follower's first mismatch.
+    const { digests = server.digests, figures = server.figures } = await examineServer(
       addresses[at],
       timeoutMs,
-      ["hash"],
+      isWatched(server) ? ["hash"] : ["mntr", "hash"],
       sendFourLetterWord,
     );
-    return { ...server, digests, countTrend: trends[at] };
+    return { ...server, digests, figures, countTrend: trends[at] };
   }));
 }
 

@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
 import { EnsembleWatch } from "../../../../cli/console/ensemble_watch.ts";
+import { slowTest } from "../../../kit/quick_run.ts";
+import { until } from "../../../kit/wait.ts";
 
 const notServing = "This ZooKeeper instance is not currently serving requests\n";
 const waiting =
@@ -43,4 +45,20 @@ test.each([
 ])("the console shows a digest mismatch for as long as it lasts: %j", async (mntr, expected) => {
   expect((await viewOf("Mode: follower\nZxid: 0x1\n", mntr)).mismatch).toEqual(expected);
   expect((await viewOf(notServing, notServing + mntr)).mismatch).toEqual(expected);
+});
+
+slowTest("the console ends the mismatch of an Apache leader if a follower has none", async () => {
+  let writes = 0;
+  const addresses = ["leader", "follower"].map((host) => ({ host, port: 2181 }));
+  const watch = new EnsembleWatch(addresses, null, ({ host }, word) => {
+    const mntr = `zk_digest_mismatches_count\t${host === "leader" ? 3 : 0}\n` +
+      `zk_cnt_app_write_per_namespace\t${++writes}\n`;
+    return Promise.resolve({ kind: "text", text: word === "srvr" ? `Mode: ${host}\nZxid: 0x1\n` : mntr });
+  }, () => {});
+  watch.start();
+  watch.pollFaster();
+  await until("the mismatch to end", () => {
+    const [{ state, mismatch }] = watch.view(0).servers;
+    return state === "leader" && mismatch === null;
+  }).finally(() => watch.stop());
 });

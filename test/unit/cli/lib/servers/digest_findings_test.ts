@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { findDigestMismatches } from "../../../../../cli/lib/servers/digest_findings.ts";
-import { addCountTrend } from "../../../../../cli/lib/servers/mismatch_count.ts";
+import { addCountTrend, watchMismatchCounts } from "../../../../../cli/lib/servers/mismatch_count.ts";
 import { readReplies, type ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
 
 /** @param replies `MISMATCHES/WRITES` of each reply to `mntr`. The zxid advances with each. */
 function watch(replies: string, mode = "follower", hash = ""): ServerEvidence {
@@ -51,4 +52,41 @@ test.each([
 
 test("the hashes of Apache with digest.enabled=false differ from none", () => {
   expect(judge(watch("0/0", "leader", "80: 1"), watch("0/0", "follower", "80: 0"))).toBe("");
+});
+
+test.each([
+  ["nobody else", [], "error"],
+  ["a follower that refuses mntr", [{ ...watch("0/0"), figures: undefined }], "error"],
+  ["a follower without digests", [watch("0/0", "follower", "80: 0")], "error"],
+  ["a follower", [watch("0/0")], "note"],
+  ["an observer", [watch("0/0", "observer")], "note"],
+])("the count of a leader ends only if a learner checks its digests: %s", (_, others, severity) => {
+  const leader = watch(ended, "leader");
+  const all = [leader, ...others];
+  for (const [finding] of [findDigestMismatches(all), findDigestMismatches([leader], all)]) {
+    expect(finding.severity as string).toBe(severity);
+    expect(finding.advice.includes("name all members")).toBe(severity === "error");
+  }
+});
+
+test("the note on a Zoon leader that was asked alone advises naming all members", () => {
+  const mntr = "zk_digest_mismatches_count\t3\nzk_digest_differs\t0\n";
+  expect(findDigestMismatches([readReplies("zk1", { srvr: "Mode: leader\nZxid: 0x1\n", mntr })]))
+    .toMatchObject([{ severity: "note", advice: expect.stringContaining("name all members") }]);
+});
+
+slowTest("a follower's first mismatch is seen if it comes while the leader's count is watched", async () => {
+  using stack = new DisposableStack();
+  let writes = 0;
+  const addresses = ["leader", "follower"].map((mode) => {
+    const data = (socket: Bun.Socket, word: Buffer) => {
+      const srvr = `Mode: ${mode}\nZxid: 0x1\n`;
+      const mntr = `zk_digest_mismatches_count\t3\nzk_cnt_app_write_per_namespace\t${++writes}\n`;
+      socket.end({ srvr, mntr }[String(word).trim()] ?? "");
+    };
+    const { port } = stack.use(Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data } }));
+    return { host: "127.0.0.1", port };
+  });
+  const servers = await watchMismatchCounts(addresses, [watch("3/0", "leader"), watch("0/0")], 60_000);
+  expect(findDigestMismatches(servers)).toMatchObject([{ severity: "error", where: "follower" }]);
 });
