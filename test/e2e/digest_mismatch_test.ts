@@ -65,6 +65,10 @@ test("each command that loads files reports their mismatch", async () => {
   const [wrong, right] = ensemble.members;
   const secondCopy = makeTempPath();
   cpSync(copy, secondCopy, { recursive: true });
+  expect(await runZoon(["recover-quorum", right.zooCfg, wrong.zooCfg, "--yes"])).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/are a quorum .*\nThere is a digest mismatch.*\n.*"A digest mismatch"/),
+  });
   const rows: [words: string[], code: number, out: RegExp][] = [
     [["doctor", wrong.zooCfg], 1, /^warning .* differs from the digest/m],
     [["upgrade-check", wrong.zooCfg], 1, /^Not now:\n.*differs from the digest.*\n.*zoon diff --stats/m],
@@ -115,6 +119,9 @@ test("a server and a mirror that differ show that in each way, while nobody writ
   await expectServerAlarm();
   await wrong.stop();
   await startLedBy(ensemble, 3, [2, 3]);
+  expect((await runZoon(["recover-quorum", wrong.zooCfg])).err).toMatch(
+    /may be alive.*\nThere is a digest mismatch/,
+  );
   await ensemble.start();
   await expectServerAlarm();
   const login = ["--auth", `digest:${superCredentials}`];

@@ -11,6 +11,7 @@ import {
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { hasMismatch, seeMismatchSteps } from "../../lib/kit/files/digest_mismatch.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { replaceWithTree } from "../../lib/server_files/replace_data.ts";
@@ -19,6 +20,10 @@ import { makeOnlyMember } from "./list_only.ts";
 import { type OtherMember, probeMember } from "./other_member.ts";
 import { readSource, type Source } from "./sources.ts";
 import { formatFoundData, formatNextSteps, formatRecoveryPlan, formatServerIds } from "./texts.ts";
+
+const mismatchAdvice =
+  "There is a digest mismatch, so a start could replace the right tree with a wrong one.\n" +
+  `Compare the servers before you start any: ${seeMismatchSteps}.`;
 
 /** Values of the flags of `zoon recover-quorum`. */
 export interface RecoverQuorumFlags {
@@ -54,7 +59,7 @@ export async function recoverQuorum(
     members.filter(({ id }) => !here.has(id)).map((member) => probeMember(member, target.config.client)),
   );
   writeOut(formatFoundData(sources, best, others));
-  refuseIfOthersAlive(others, ids);
+  refuseIfOthersAlive(others, ids, sources);
   refuseIfQuorumSurvives(membership, sources);
   refuseForeignData(sources);
 
@@ -107,13 +112,24 @@ function readIds(text = ""): ReadonlySet<ServerId> {
 }
 
 /** @throws {CliError} If another member may be alive. */
-function refuseIfOthersAlive(others: readonly OtherMember[], lost: ReadonlySet<ServerId>): void {
+function refuseIfOthersAlive(
+  others: readonly OtherMember[],
+  lost: ReadonlySet<ServerId>,
+  sources: readonly Source[],
+): void {
   const alive = others.filter(({ id, answers }) => answers && !lost.has(id)).map(({ id }) => id);
   if (alive.length === 0) return;
   throw failure([
     `${formatServerIds(alive)} may be alive, so nothing was changed.`,
-    "If enough servers are left for a quorum, start them all: then nothing is lost.",
-    "If not, stop them, and continue with the one that has the newest txn.",
+    ...hasAnyMismatch(sources)
+      ? [
+        mismatchAdvice,
+        "After that, if too few servers are left for a quorum, stop them, and continue with a right one.",
+      ]
+      : [
+        "If enough servers are left for a quorum, start them all: then nothing is lost.",
+        "If not, stop them, and continue with the one that has the newest txn.",
+      ],
     `If an unrelated program is answering at that address, add --lost ${alive.join()}`,
   ].join("\n"));
 }
@@ -122,10 +138,16 @@ function refuseIfOthersAlive(others: readonly OtherMember[], lost: ReadonlySet<S
 function refuseIfQuorumSurvives(membership: Membership, sources: readonly Source[]): void {
   const whole = sources.filter(({ survivor }) => survivor.data.state === "whole").map(({ id }) => id ?? -1);
   if (!makeQuorum(membership).contains(new Set(whole))) return;
+  const quorum = `${formatServerIds(whole)} are a quorum of the ${votersOf(membership).length} voters`;
   throw failure(
-    `${formatServerIds(whole)} are a quorum of the ${votersOf(membership).length} voters, ` +
-      "and their data is intact: start them, and nothing is lost",
+    hasAnyMismatch(sources)
+      ? `${quorum}, so nothing was changed.\n${mismatchAdvice}`
+      : `${quorum}, and their data is intact: start them, and nothing is lost`,
   );
+}
+
+function hasAnyMismatch(sources: readonly Source[]): boolean {
+  return sources.some(({ survivor }) => hasMismatch(survivor.tree));
 }
 
 /** @throws {CliError} If the sources hold data from more than one ensemble. */
