@@ -50,7 +50,7 @@ export function buildEnsemble(
     notices.push(
       makeWarning("Two servers cannot tolerate a failure: use at least three", {}, "add a third server"),
     );
-  } else if (voters > 2 && voters % 2 === 0) {
+  } else if (voters > 2 && voters % 2 === 0 && membership.groups === undefined) {
     notices.push(
       makeWarning(
         "An even number of servers adds no fault tolerance: use an odd number",

@@ -272,16 +272,17 @@ describe("standalone or ensemble", () => {
     expect(load({ cfg: base + three, serverId: 10 }).config.ensemble).toBeDefined();
   });
 
-  test("an even number of voters gets a warning", () => {
-    const voters = (count: number) =>
+  test("an even number of voters gets a warning, unless they are in groups", () => {
+    const voters = (count: number, groups = "") =>
       load({
-        cfg: `${base}clientPort=2181\n` +
+        cfg: `${base}clientPort=2181\n${groups}` +
           Array.from({ length: count }, (_, index) => `server.${index + 1}=h${index}:1:2\n`).join(""),
         serverId: 1,
       }).notices.map(({ message }) => message);
     expect(voters(2)).toEqual(["Two servers cannot tolerate a failure: use at least three"]);
     expect(voters(3)).toEqual([]);
     expect(voters(4)).toEqual(["An even number of servers adds no fault tolerance: use an odd number"]);
+    expect(voters(4, "group.1=1:2\ngroup.2=3\ngroup.3=4\n")).toEqual([]);
   });
 
   test("the server list wins over peerType, with a warning", () => {
