@@ -147,6 +147,22 @@ function crashAtEachCall(
 }
 
 describe("a database", () => {
+  test("opens its complete logs after the snapshot of an epoch without txns is lost", () => {
+    const disk = emptyDisk();
+    const first = openDatabase(disk);
+    logTxns(first, zxids(["1.1-1.2"]));
+    closeDatabase(first);
+    const { tree } = first;
+    tree.lastProcessedZxid = zxid("2.0");
+    const directory = dirs.snapshots;
+    writeSnapshotNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+    const second = openDatabase(disk);
+    logTxns(second, [zxid("3.1")]);
+    closeDatabase(second);
+    disk.remove(`${directory}/snapshot.200000000`);
+    expect(recovered(disk)).toBe(stateOf(second.tree));
+  });
+
   test("begins with a snapshot, and comes back with what was logged", () => {
     const disk = emptyDisk();
     const first = openDatabase(disk);

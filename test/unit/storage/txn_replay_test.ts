@@ -136,3 +136,9 @@ test.each(["lost /a log /b", "lost /a epoch linked /b"])(
     expect(() => recoverFrom(disk, { trustEmptySnapshot: true })).toThrow(MissingTxnsError);
   },
 );
+
+test("a start with digest.enabled=false counts no mismatch in files with digests", () => {
+  const tree = makeTree({ digestEnabled: false });
+  recoverFrom(writeFiles("log /a snapshot /b"), { tree });
+  expect([tree.lastProcessedZxid, tree.digestMismatches]).toEqual([makeZxid(1, 2), 0]);
+});
