@@ -62,7 +62,9 @@ testRows(() => env, [
     0,
     "zoon: warning: 10 is read as a decimal … log.10, write 0x10 | ddddd",
   ],
-  ["zoon at 10.02.2025 get /n1 --data-dir $ALONE", 0, "ddddd"],
+  ["zoon at 10.02.2025 get /n1 --data-dir $ALONE", 0, 'zoon: "10.02.2025" is read as 2025-02-10T… | ddddd'],
+  ["zoon at 2025-02-10 08:00 get /n1 --data-dir $ALONE", 0, "ddddd"],
+  ["zoon at yesterday 14:00 get /n1 --data-dir $ALONE", 0, "ddddd"],
   [
     "zoon backup save $ALONE file --at 10.02.2025",
     0,
@@ -74,11 +76,13 @@ testRows(() => env, [
     "zoon: warning: … 2025-10-02T… can also mean 2025-02-10T…",
   ],
   ["zoon purge $ALONE --older-than 7d", 0, ""],
+  ["zoon purge $ALONE --older-than 2025-02-10T08:00:00+01:00", 0, ""],
+  ["zoon purge $ALONE --older-than 1M15d", 2, "zoon: … write 1min15d or 1mo15d"],
 ]);
 
 test.each([
   [["purge", "--older-than", "10/02/2025"], /can mean 2025-10-02T.* 2025-02-10T/, 2],
-  [["at", "10.02.2025", "get", "/n1", "--data-dir"], /is read as 2025-02-10T00:00:00.000\+01:00/, 0],
+  [["at", "2025-02-10", "get", "/n1", "--data-dir"], /is read as 2025-02-10T00:00:00.000\+01:00/, 0],
 ])("on a terminal, %j prints %p", async (words, line, code) => {
   const run = new TerminalRun([zoonBinary, ...words, env.ALONE], { columns: 200, env });
   await run.line(line);

@@ -23,16 +23,14 @@ export interface NoMeaning {
   readonly problem: string;
 }
 
-/** Spellings with a second meaning, and how to rewrite them to get it. */
+/** Spellings with a second meaning, and how to rewrite them to get it: `10/02` and `6M ago`. */
 const otherSpellings: readonly (readonly [RegExp, string])[] = [
-  // The day first, and the year first.
   [/(?<![\d/:.-])(\d\d?)([/-])(\d\d?)\b/, "$3$2$1"],
-  [/(?<![\d/:.-])(\d\d)[/-](\d\d?)[/-](\d\d?)\b/, "20$1-$2-$3"],
-  [/(?<!morning.*)\b(at|[a-z]+day) ([1-9]|1[01])( o'clock)?$/i, "$1 $2pm"],
-  [/midnight/i, "24:00"],
-  [/^this week$/i, "monday"],
   [/^(\d+) ?M(?= [A-Za-z]+$)/, "$1 months"],
 ];
+
+/** An `m` may mean months in `6M`, after years, and before a unit that is longer than a minute. */
+const monthPatterns = [/(?<=^[\d.]+ ?)M$/, /(?<=\d ?y\D*\d+ ?)m(?![a-z])/i, /(?<=\d ?)m(?=\W*\d+ ?[ywdh])/i];
 
 /** Finds a numeric offset. `10:00-11:00` alone is a period, and `14:00 -5 MIN` has no offset. */
 const offsetPattern = new RegExp(
@@ -40,8 +38,8 @@ const offsetPattern = new RegExp(
     // It follows a time and a space, an ISO time, a time with seconds, or UTC.
     /(?:(?<=:\d\d(?:\.\d+)?(?: ?[AP]M| \d{4})?) |(?<=(?:^\d{4}-.*|:\d\d):\d\d(?:\.\d+)?)| ?(?:UTC|GMT))/,
     /([+-])(0?\d|1[0-4])(?::?([0-5]\d))?/,
-    // Only the zone's name and the year may come after it.
-    /(?: \(.*\)| [A-Z]{2,3}T| UTC)?(?=(?: \d{4})?$)/,
+    // Only the zone's name, which can be a number such as +08, and the year may come after it.
+    /(?: \(.*\)| [A-Z]{2,3}T| UTC| [+-]\d{2,4})?(?=(?: \d{4})?$)/,
   ].map(({ source }) => source).join(""),
 );
 const utcPattern = /(?<=\d) ?(?:Z|UTC?|GMT)$/;
@@ -50,10 +48,13 @@ const endOfDayPattern = /(?<![\d:])24:00(?::00(?:\.0+)?)?(?![\d:.])/;
 /** @returns Null if the text is not a time. */
 export async function parseTime(typed: string, nowMs: number): Promise<Meanings | NoMeaning | null> {
   const text = typed.trim().replace(/\s+/g, " ");
-  const [, count] = /^(\d+) ?M$/.exec(text) ?? [];
-  if (count !== undefined) return { problem: `can be minutes or months: write ${count}min or ${count}mo` };
   const usual = await parseSpelling(text, nowMs);
   if (usual === null || "problem" in usual) return usual;
+  const monthPattern = monthPatterns.find((pattern) => pattern.test(text));
+  if (monthPattern !== undefined && !usual.isClockTime) {
+    const [minutes, months] = ["min", "mo"].map((unit) => text.replace(monthPattern, unit));
+    return { problem: `can be minutes or months: write ${minutes} or ${months}` };
+  }
   const [usualMs, ...othersMs] = usual.timesMs;
   for (const [pattern, replacement] of otherSpellings) {
     const other = pattern.test(text) ? await parseSpelling(text.replace(pattern, replacement), nowMs) : null;
@@ -65,6 +66,8 @@ export async function parseTime(typed: string, nowMs: number): Promise<Meanings 
 
 async function parseSpelling(spelling: string, nowMs: number): Promise<Meanings | NoMeaning | null> {
   const text = spelling.toUpperCase()
+    // A hyphen or a colon after a date is followed by the hour, not by an offset.
+    .replace(/^(\d+[-/.]\d+[-/.]\d+)[-:](?=\d)/, "$1 ")
     .replace(/(:\d\d:\d\d)[.,](\d+)/, (_, time, fraction) => `${time}.${fraction.padEnd(3, "0").slice(0, 3)}`)
     // With dots, the day comes first.
     .replace(/(?<![\d:.])(\d\d?)\. ?(\d\d?)\. ?(\d{4}|\d\d)\b(?!:)/, "$2/$1/$3");
@@ -111,13 +114,6 @@ async function parseClockTime(text: string, nowMs: number): Promise<Meanings | N
   const clock = found.clock.add({ days: endOfDayPattern.test(text) ? 1 : 0 });
   const isAhead = listTimes(clock)[0] > nowMs + clockSkewMs;
   const timesMs = listTimes(isAhead && found.repeats ? clock.subtract(found.repeats) : clock);
-  if ((zone !== "" || found.offset !== undefined) && /TODAY|YESTERDAY|AGO/.test(text)) {
-    // In the named zone, today may be another day than here.
-    const there = toLocalClock(nowMs, "UTC").add({
-      milliseconds: clock.toZonedDateTime("UTC").epochMilliseconds - timesMs[0],
-    });
-    timesMs.push(...listTimes(clock.add(there.toPlainDate().since(toLocalClock(nowMs)))));
-  }
   return timesMs.length > 0 ? { timesMs, isClockTime: true } : {
     problem: "does not exist in the local time zone, whose clocks skipped it: add an offset such as +01:00",
   };
@@ -186,8 +182,8 @@ async function parseWhole(text: string, now: Date): Promise<ParsedResult | null>
   return found === undefined || found.text.length < text.length ? null : found;
 }
 
-function toLocalClock(timeMs: number, zone = Temporal.Now.timeZoneId()): Temporal.PlainDateTime {
-  return Temporal.Instant.fromEpochMilliseconds(timeMs).toZonedDateTimeISO(zone).toPlainDateTime();
+function toLocalClock(timeMs: number): Temporal.ZonedDateTime {
+  return Temporal.Instant.fromEpochMilliseconds(timeMs).toZonedDateTimeISO(Temporal.Now.timeZoneId());
 }
 
 function toClock(parts: ParsedResult["start"]): Temporal.PlainDateTime {

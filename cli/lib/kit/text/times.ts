@@ -8,9 +8,14 @@ import { clockSkewMs, parseTime } from "./parse_time.ts";
 /** What a command does with the data of a time. */
 export type TimeUse = "show" | "write" | "delete";
 
+/** The exact spellings. Any other is a guess. */
+const exactSpan = /^(now|\d+(\.\d+)? ?[a-z]+( ago)?)$/i;
+const exactWithOffset = /^\d{4}-\d\d-\d\d[T ]\d\d:[\d:.,]+(Z|[+-]\d\d(:?\d\d)?)$/i;
+const exactLocal = /^(\d{4}-\d\d-\d\d([T ]\d\d:[\d:.,]+)?|(today|yesterday) \d\d:\d\d)$/i;
+
 /**
- * Warns if the text has several meanings. Says how it understood a clock time, since the runtime's time zone
- * can differ from the machine's: on a terminal, and always before a command writes or deletes.
+ * Warns if the text has several meanings, and says how it read a guess. On a terminal, and before a command
+ * writes or deletes, it also says so for an exact local time: the runtime's zone may not be the machine's.
  *
  * @returns Milliseconds since 1970.
  * @throws {CliError} If the text is not a time, or the time is in the future. Also if it has several
@@ -27,10 +32,13 @@ export async function readTime(text: string, use: TimeUse, nowMs: number = Date.
     ? ""
     : `. It can also mean ${others.join(" or ")}: write the one that you mean`;
   if (timeMs > nowMs + clockSkewMs) throw wrongUsage(`${quoted} is in the future: ${time}${doubt}`);
+  const quietSpellings = !found.isClockTime
+    ? [exactSpan]
+    : [exactWithOffset, ...use === "show" && !isatty(2) ? [exactLocal] : []];
   if (doubt !== "") {
     if (use === "delete" && (isatty(0) || isatty(2))) throw wrongUsage(`${quoted} can mean ${time}${doubt}`);
     writeErr(`zoon: warning: ${quoted} is read as ${time}${doubt}\n`);
-  } else if (found.isClockTime && (use !== "show" || isatty(2))) {
+  } else if (!quietSpellings.some((pattern) => pattern.test(text.trim()))) {
     writeErr(`zoon: ${quoted} is read as ${time}\n`);
   }
   return timeMs;

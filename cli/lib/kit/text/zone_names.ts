@@ -43,18 +43,12 @@ export function listTimesInNamedZone(
   const name = text.match(/(?<![A-Z])(?!SAT|OCT|SEPT|LAST)[A-Z]{2,3}T\b/)?.[0] ?? "";
   const toTimeMs = (offset: number) => clock.toZonedDateTime("UTC").epochMilliseconds - offset * 3_600_000;
   const isLocal = (timeMs: number, longName: string, offset: number) =>
-    -new Date(timeMs).getTimezoneOffset() === offset * 60 &&
-    new RegExp(`^${longName}`).test(nameLocalZone(timeMs));
+    -new Date(timeMs).getTimezoneOffset() === offset * 60 && nameLocalZone(timeMs).startsWith(longName);
 
   const zones = Object.entries(sharedNames[name] ?? {});
   const local = zones.find(([longName, offset]) => isLocal(toTimeMs(offset), longName, offset));
   if (local !== undefined) return [toTimeMs(local[1])];
-  // People in New York also write EST in summer, when they mean EDT.
-  const mayMeanSummerTime = name !== "" &&
-    isLocal(toTimeMs(usualOffset), `${name[0]}.* (Daylight|Summer)`, usualOffset + 1);
-  return [usualOffset, ...mayMeanSummerTime ? [usualOffset + 1] : zones.map(([, offset]) => offset)].map(
-    toTimeMs,
-  );
+  return [usualOffset, ...zones.map(([, offset]) => offset)].map(toTimeMs);
 }
 
 /** @returns A name such as "China Standard Time". */

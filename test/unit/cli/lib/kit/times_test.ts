@@ -1,5 +1,11 @@
 import { expect, test } from "bun:test";
-import { isTimeOrZxid, readTime, readZxid, showTime } from "../../../../../cli/lib/kit/text/times.ts";
+import {
+  isTimeOrZxid,
+  readTime,
+  readZxid,
+  showTime,
+  type TimeUse,
+} from "../../../../../cli/lib/kit/text/times.ts";
 import { Chance } from "../../../../kit/chance.ts";
 import { collectPrinted } from "../../../../kit/printed.ts";
 import { countCases } from "../../../../kit/quick_run.ts";
@@ -7,6 +13,7 @@ import { expectFailure } from "../../../../kit/failure.ts";
 
 const now = new Date(2026, 11, 21, 10, 30, 15);
 const read = async (text: string) => {
+  using _ = collectPrinted();
   const date = new Date(await readTime(text, "show", now.getTime()));
   return `${date.getMonth() + 1}-${date.getDate()} ${date.toTimeString().slice(0, 8)}`;
 };
@@ -98,25 +105,33 @@ const rows: [zone: string, text: string, meaningsInUtc: string, now?: string][] 
   ["UTC", "2026-12-01 08:00:00,123", "12-01T08:00:00.123"],
   ["UTC", "2026-12-01T24:00", "12-02T00:00"],
   ["UTC", "2026-12-01 08:00:00 +0800 CST", "12-01T00:00"],
+  ["UTC", "2026-12-01 08:00:00 +0800 +08", "12-01T00:00"],
+  ["UTC", "2026-12-01 08:00:00 +0545 +0545", "12-01T02:15"],
+  ["Europe/Berlin", "2026-12-01-08:00", "12-01T07:00"],
+  ["Europe/Berlin", "2026-12-01:08:00:00", "12-01T07:00"],
+  ["Europe/Berlin", "2026-12-01-08:00-03:00", "12-01T11:00"],
+  ["UTC", "1mo15d", "11-06T12:00"],
+  ["UTC", "1y6mo", "06-21T12:00", "2027-12-21T12:00Z"],
+  ["UTC", "1d1m30s", "12-20T11:58:30"],
   ["UTC", "thursday 14:00", "12-17T14:00"],
   ["UTC", "monday 14:00", "12-14T14:00"],
   ["UTC", "monday 9am", "12-21T09:00"],
   ["UTC", "yesterday at noon", "12-20T12:00"],
   ["UTC", "2pm on Dec 1", "12-01T14:00"],
   ["UTC", "monday last week", "12-07T00:00", "2026-12-18"],
-  ["Asia/Tokyo", "yesterday 18:00 UTC", "12-21T18:00 12-20T18:00", "2026-12-21T20:00Z"],
+  ["Asia/Tokyo", "yesterday 18:00 UTC", "12-21T18:00", "2026-12-21T20:00Z"],
   ["UTC", "yesterday 3 in the afternoon", "12-20T15:00"],
   ["UTC", "yesterday at 11 at night", "12-20T23:00"],
   ["UTC", "Mar 3", "03-03T00:00"],
   ["UTC", "yesterday evening at 8", "12-20T20:00"],
-  ["UTC", "yesterday at 8", "12-20T08:00 12-20T20:00"],
-  ["UTC", "yesterday midnight", "12-20T00:00 12-21T00:00"],
-  ["UTC", "this week", "12-20T00:00 12-21T00:00"],
+  ["UTC", "yesterday at 8", "12-20T08:00"],
+  ["UTC", "yesterday midnight", "12-20T00:00"],
+  ["UTC", "this week", "12-20T00:00"],
   ["Asia/Shanghai", "Tue Dec  1 08:00:00 CST 2026", "12-01T00:00"],
   ["Asia/Shanghai", "2026-12-01 08:00 CST", "12-01T00:00"],
   ["Asia/Shanghai", "Dec 1 08:00 PST", "12-01T16:00 12-01T00:00"],
   ["America/New_York", "Dec 1 08:00 CST", "12-01T14:00 12-01T00:00 12-01T13:00"],
-  ["America/New_York", "Jul 1 08:00 EST", "07-01T13:00 07-01T12:00"],
+  ["America/New_York", "Jul 1 08:00 EST", "07-01T13:00"],
   ["Europe/London", "Jul 1 08:00 GMT 2026", "07-01T08:00"],
   ["Europe/Berlin", "1h", "03-29T00:05", "2026-03-29T01:05Z"],
   ["Europe/Berlin", "1h", "10-25T00:05", "2026-10-25T01:05Z"],
@@ -146,6 +161,7 @@ test.each([
   ["yesterday 14:00 -5 min", "is not a time"],
   ["2026-12-01 08:00 -1 day", "is not a time"],
   ["2026-12-01 08:00 +0100 foo", "is not a time"],
+  ["2026-12-01-0800", "is not a time"],
   ["10000000d", "is not a time"],
   ["a few hours ago", "is not a time"],
   ["yesterday evening", "an hour"],
@@ -156,20 +172,47 @@ test.each([
   ["Mon Dec 1 2026", "2026-12-01 is a Tuesday"],
   ["2026-03-29 02:30", "clocks skipped it"],
   ["6M", "write 6min or 6mo"],
+  ["1M15d", "write 1min15d or 1mo15d"],
+  ["1y6m", "write 1y6min or 1y6mo"],
+  ["1 year 6 m ago", "or 1 year 6 mo ago"],
   ["next thursday", "is in the future"],
 ])("%s is refused: %s", async (text, problem) => {
   process.env.TZ = "Europe/Berlin";
   await expectFailure(readTime(text, "show", Date.parse(monday)), problem);
 });
 
-test("a command that writes or deletes says how it read a clock time, but not a span", async () => {
+/** @returns What a command prints on stderr as it reads a time. */
+async function readNotice(text: string, use: TimeUse): Promise<string> {
   process.env.TZ = "Asia/Kolkata";
   using printed = collectPrinted();
-  for (const use of ["write", "delete"] as const) {
-    for (const text of ["7d", "now", "yesterday"]) await readTime(text, use, Date.parse(monday));
-  }
-  expect(printed.err).toBe('zoon: "yesterday" is read as 2026-12-20T00:00:00.000+05:30\n'.repeat(2));
-});
+  await readTime(text, use, Date.parse(monday));
+  return printed.err;
+}
+
+test.each(["now", "7d", "2 Hours ago", "1.5h", "2026-12-01T08:00:00.123Z", "2026-12-01 08:00+01:00"])(
+  "no command says how it read %s, which is exact in any zone",
+  async (text) => {
+    for (const use of ["show", "write", "delete"] as const) expect(await readNotice(text, use)).toBe("");
+  },
+);
+
+test.each(["2026-12-20", "2026-12-20 00:00", "yesterday 00:00"])(
+  "a command that writes or deletes says how it read the local time %s",
+  async (text) => {
+    for (const use of ["write", "delete"] as const) {
+      expect(await readNotice(text, use)).toBe(`zoon: "${text}" is read as 2026-12-20T00:00:00.000+05:30\n`);
+    }
+  },
+);
+
+test.each(["yesterday", "yesterday at 5", "1h30m", "1 Dec", "2026-12-01-08:00", "Dec 1 08:00 UTC"])(
+  "every command says how it read %s, which is a guess",
+  async (text) => {
+    for (const use of ["show", "write", "delete"] as const) {
+      expect(await readNotice(text, use)).toStartWith(`zoon: "${text}" is read as 2026-12-`);
+    }
+  },
+);
 
 /** The names that `date` prints in January and in July. */
 const zoneNames = Object.entries({
