@@ -4,6 +4,7 @@ import { decodeText } from "../../src/base/text.ts";
 import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/kit/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import type { Expected } from "../lib/kit/expected_word.ts";
+import { withValueRules } from "../lib/kit/flag_checks.ts";
 import { collect, createMillisecondsParser } from "../lib/kit/flags.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
 import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./shell_options.ts";
@@ -55,7 +56,7 @@ class ShellCommandLine extends Command {
 
 /** `zoon shell`: ZooKeeper's shell, interactive, for scripts, or for a single command. */
 export function defineShellCommand() {
-  return withTlsFlags(new ShellCommandLine("shell"))
+  return withTlsFlags(withValueRules(new ShellCommandLine("shell"), { mayBeEmpty: ["--server"] }))
     .description("Read and change znodes, at a prompt or in a script.")
     .argument("[command...]", "a command and its arguments (default: read commands from standard input)")
     .option("-s, --server <hosts>", "servers to connect to: host:port,host:port…/chroot")

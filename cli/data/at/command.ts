@@ -1,4 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
+import { withValueRules } from "../../lib/kit/flag_checks.ts";
 import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
 
 const more = `
@@ -18,7 +19,7 @@ Examples:
 
 /** `zoon at`: reads the tree as it was at an earlier time or zxid. */
 export function defineAtCommand() {
-  return new Command("at")
+  return withValueRules(new Command("at"), { mayBeEmpty: ["time"] })
     .description("Read znodes as they were at an earlier time or zxid.")
     .usage("[options] <time|zxid> <command> <path>")
     .argument("<time>", "a time or zxid")

@@ -1,5 +1,6 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { credentialsVariable } from "../../lib/kit/connect/client_flags.ts";
+import { withValueRules } from "../../lib/kit/flag_checks.ts";
 import { collect } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
@@ -47,7 +48,7 @@ Examples:
   $ zoon backup save -s zk1:8080,zk2:8080 --auth-file super.txt backup.gz`;
 
 function defineSave() {
-  return withTlsFlags(new Command("save"))
+  return withTlsFlags(withValueRules(new Command("save"), { mayOmitFirstArgument: true }))
     .description("Save the data of a server in a new file.")
     .usage("[options] <directory> <file>\n       zoon backup save [options] -s <hosts> <file>")
     .argument("[directory]", "data directory of a server, or its zoo.cfg (not with -s)")

@@ -1,4 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
+import { withValueRules } from "../../lib/kit/flag_checks.ts";
 import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
@@ -27,7 +28,9 @@ Examples:
 
 /** `zoon mirror`: a live copy of an ensemble, which can be promoted to a separate ensemble. */
 export function defineMirrorCommand() {
-  return withTlsFlags(new Command("mirror"))
+  return withTlsFlags(
+    withValueRules(new Command("mirror"), { mayBeEmpty: ["--members"], mayOmitFirstArgument: true }),
+  )
     .description("Keep a live copy of an ensemble, or promote that copy.")
     .usage("[options] <hosts> <directory>\n       zoon mirror --promote [options] <directory>")
     .argument("[hosts]", "servers to copy from: host:port,host:port… (not with --promote)")

@@ -1,4 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
+import { withValueRules } from "../../lib/kit/flag_checks.ts";
 import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 
 const more = `
@@ -42,7 +43,7 @@ function defineCompareCommand() {
 
 /** `zoon snapshot`: shows the contents of a snapshot file. */
 export function defineSnapshotCommand() {
-  return new Command("snapshot")
+  return withValueRules(new Command("snapshot"), { mayBeEmpty: ["path"] })
     .description("Print the znodes or subtree sizes of a snapshot file.")
     .argument("<file>", "a snapshot.<zxid>, compressed or not")
     .argument("[path]", "with --sizes: the znode to start from", "/")

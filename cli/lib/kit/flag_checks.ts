@@ -95,20 +95,26 @@ function findValueWarnings({ flags, long }: Option, text: string, value: unknown
   ];
 }
 
-/** Addresses and arguments with which a command works even if they are empty. They only get a warning. */
-const mayBeEmpty = [
-  "shell --server",
-  "mirror --members",
-  "snapshot path",
-  "at time",
-  "zk-server action",
-  "zk-server zoo_cfg",
-];
+/** How a command differs from the rules of {@link refuseEmptyValues}. */
+interface ValueRules {
+  /** Flags with addresses, and arguments, that only get a warning if they are empty. */
+  readonly mayBeEmpty?: readonly string[];
+  /** If true, a call with fewer arguments leaves out the first, not the last. */
+  readonly mayOmitFirstArgument?: boolean;
+}
+
+const valueRules = new WeakMap<CommandUnknownOpts, ValueRules>();
+
+/** Declares the rules of a command. @returns That command. */
+export function withValueRules<T extends CommandUnknownOpts>(command: T, rules: ValueRules): T {
+  valueRules.set(command, rules);
+  return command;
+}
 
 function isMissingAddress(command: CommandUnknownOpts, option: Option): boolean {
   const value = command.getOptionValue(option.attributeName());
   return typeof value === "string" && /^[\s,]*$/.test(value) && /<(?:host|address)/.test(option.flags) &&
-    !mayBeEmpty.includes(`${command.name()} ${option.long}`);
+    !valueRules.get(command)?.mayBeEmpty?.includes(option.long!);
 }
 
 /**
@@ -121,14 +127,14 @@ export function refuseEmptyValues(command: CommandUnknownOpts): void {
   const flag = command.options.find((option) => isMissingAddress(command, option));
   if (flag !== undefined) throw wrongUsage(describeEmptyValue(flag.long!));
   const { args, registeredArguments } = command;
-  // `mirror --promote` and `backup save -s` leave out their first argument.
-  const first = ["mirror", "save"].includes(command.name()) ? registeredArguments.length - args.length : 0;
+  const { mayBeEmpty = [], mayOmitFirstArgument } = valueRules.get(command) ?? {};
+  const first = mayOmitFirstArgument ? registeredArguments.length - args.length : 0;
   for (const [at, text] of args.entries()) {
     const name = (registeredArguments[first + at] ?? registeredArguments.at(-1)).name();
     // The rest is the command line of another program, or text to search for.
     if (["command", "words", "terms"].includes(name)) return;
     const warning = findTextWarning(`the argument <${name}>`, text);
-    if (text === "" && !mayBeEmpty.includes(`${command.name()} ${name}`)) throw wrongUsage(warning!);
+    if (text === "" && !mayBeEmpty.includes(name)) throw wrongUsage(warning!);
     warnOnce(warning);
   }
 }

@@ -1,4 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
+import { withValueRules } from "../../lib/kit/flag_checks.ts";
 import { createWholeNumberParser } from "../../lib/kit/flags.ts";
 import { scriptNames } from "./names.ts";
 
@@ -29,7 +30,7 @@ export function defineInstallLinksCommand() {
 
 /** `zkServer.sh`; hidden in the help of `zoon`. */
 export function defineZkServerCommand() {
-  return new Command("zk-server")
+  return withValueRules(new Command("zk-server"), { mayBeEmpty: ["action", "zoo_cfg"] })
     .description("Do what zkServer.sh does.")
     .argument("[action]", "start, start-foreground, stop, restart, status, version or print-cmd")
     .argument("[zoo_cfg]", "name of the file in the configuration directory, or a path")

@@ -99,6 +99,8 @@ test.each([
   ["purge logs ", 2, "<directories> is empty"],
   ["mirror --promote copy --members ", 0, "warning: --members is empty"],
   ["snapshot file ", 0, "warning: the argument <path> is empty"],
+  ["at  ls", 0, "warning: the argument <time> is empty"],
+  ["zk-server ", 0, "warning: the argument <action> is empty"],
   ["zk-server start ", 0, "warning: the argument <zoo_cfg> is empty"],
   ["shell -s  --check", 0, "warning: --server is empty"],
   ["backup save data file\r", 0, "<file> ends with a carriage return"],
