@@ -11,6 +11,7 @@ import { tableText } from "./markdown.ts";
 import { cpuUsOf, hasRange, rateRow, ratioCells, ratioTable, type Row } from "./ratio_table.ts";
 import type { Rig } from "./rig.ts";
 import { apacheVersion, bothSides, readyMs, start } from "./servers.ts";
+import { shellRows } from "./shell.ts";
 import { SlowFsync } from "./slow_fsync.ts";
 
 /** Flags of `zoon bench`, by the name of the load. */
@@ -57,13 +58,15 @@ const shapes = {
   },
 };
 const slowDiskMs = 2;
+/** Watch fan-out makes too few sets in 1 s for a p99. The tables have no p99 for the slow disk. */
+const watchRoundSeconds = 5;
 /** Apache keeps its last 500 txns in memory. With the largest values they need more than its default heap. */
 const heapMb = 3000;
 
 const about =
   `Compares dist/zoon with Apache ZooKeeper ${apacheVersion}, which it installs if it is missing. ` +
   "Takes about 20 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
-const options = benchCommand("bench:apache", about, ["three", "one", "starts", "memory", "failover"])
+const options = benchCommand("bench:apache", about, ["three", "one", "starts", "shell", "memory", "failover"])
   .option("--rounds <n>", "rounds of each load; an even number", createWholeNumberParser(2, 1000), 4)
   .option("--kills <n>", "leaders that are killed on each side", createWholeNumberParser(1, 1000), 5).parse()
   .opts();
@@ -73,6 +76,7 @@ await runBench("bench:apache", options, async (rig) => {
   const slowFsync = new SlowFsync(rig.directory("fsync"));
   const rows = [
     ...rig.wants("starts") ? await startRows(rig) : [],
+    ...rig.wants("shell") ? await shellRows(rig) : [],
     ...rig.wants("memory") ? await memoryRows(rig, bothSides, 3) : [],
     ...rig.wants("failover") ? await failoverRows(rig, bothSides, options) : [],
   ];
@@ -80,13 +84,16 @@ await runBench("bench:apache", options, async (rig) => {
   for (const [part, shape] of Object.entries(shapes).toReversed()) {
     if (rig.wants(part)) loads.unshift([shape.title, await measureLoads(rig, shape, slowFsync)]);
   }
+  const surroundings = rig.surroundings(apacheVersion);
   const pages = {
     "performance.md": [
-      rig.surroundings(apacheVersion),
+      surroundings,
       ...loads.map(([title, measured]) => rateTable(title, measured)),
       ...rows.length > 0 ? [ratioTable("Apache", rows.filter(hasRange))] : [],
     ].join("\n\n"),
-    "measurements.md": loads.map(([title, measured]) => costTable(title, measured)).join("\n\n"),
+    "measurements.md": [surroundings, ...loads.map(([title, measured]) => costTable(title, measured))].join(
+      "\n\n",
+    ),
   };
   return { pages, figures: { rows, loads: Object.fromEntries(loads) } };
 });
@@ -112,8 +119,9 @@ async function measureLoads(rig: Rig, shape: typeof shapes.one, slowFsync: SlowF
     rig.say(`${title}: ${name}`);
     await warmUp(rig, apache, flags, { secondsMin: 3, stepSeconds: 1 });
     if (!rig.quick) await startBench(rig.binary, zoon, `${flags} --warmup 0 --duration 1s`).report();
-    const measure = () => roundsOf(rig, [zoon, apache], flags, 2);
-    const disks = name.startsWith("get") ? [measure] : [measure, () => slowFsync.during(slowDiskMs, measure)];
+    const measure = (seconds: number) => roundsOf(rig, [zoon, apache], flags, 2, seconds);
+    const disks = [() => measure(flags.includes("--mix watch") ? watchRoundSeconds : 1)];
+    if (!name.startsWith("get")) disks.push(() => slowFsync.during(slowDiskMs, () => measure(1)));
     // The disks take turns, too: the machine's speed changes more within a minute than they differ.
     const byDisk = await alternate(
       disks,

@@ -127,8 +127,8 @@ async function writeBesideSnapshots(rig: Rig, tree: Tree): Promise<Figures> {
     const flags = `--mix set --connections 1 --duration ${seconds}s`;
     const { p99Ms, maxMs, opsPerSecond } = await load(rig.binary, server, flags);
     figures[`one writer, ${when}: p99 ms`] = p99Ms!;
-    figures[`one writer, ${when}: longest ms`] = maxMs;
     if (snapCount !== never) {
+      figures[`one writer, ${when}: longest ms`] = maxMs;
       figures["one snapshot beside that writer, ms"] = medianOf(snapshotTimes(server).slice(before));
     }
     // A snapshot is due after half of snapCount to all of it: several times in these seconds.

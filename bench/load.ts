@@ -81,16 +81,17 @@ export async function warmUp(
 
 const attemptsMax = 3;
 
-/** Runs a load on two warm targets in turns, for 1 s each time. @returns The rounds of each. */
+/** Runs a load on two warm targets in turns, for `seconds` each time. @returns The rounds of each. */
 export async function roundsOf(
   rig: Rig,
   sides: readonly [Target, Target],
   flags: string,
   rounds: number,
+  seconds = 1,
 ): Promise<Result[][]> {
   const times = rig.quick
     ? "--duration 300ms --warmup 0 --rounds 2"
-    : `--duration 1s --warmup 100ms --rounds ${rounds}`;
+    : `--duration ${seconds}s --warmup 100ms --rounds ${rounds}`;
   for (let attempt = 1;; attempt++) {
     try {
       const both = `${flags} --against ${hostsOf(sides[1])} ${times}`;
