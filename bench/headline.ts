@@ -22,6 +22,7 @@ const headlines = [
   ["memory for a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, " MB"],
   ["start of three servers", "three servers: start to ready, ms", 1, " ms"],
   ["failover after `kill -9`", "leader killed to the next acknowledged write, median, ms", 1, " ms"],
+  ["one `get` with `zoon shell` or `zkCli.sh`", "shell: one get, ms", 1, " ms"],
 ] as const;
 
 /**
@@ -39,10 +40,11 @@ export function formatHeadline(performance: string): string {
   const run = /(\d+ cores \(.*\)), .*\n(Zoon \S+) on .*Apache ZooKeeper (\d+\.\d+)/.exec(performance);
   if (run === null) throw new Error("docs/performance.md does not name the machine and the versions");
   const [, machine, zoon, apache] = run;
+  const cores = machine.replace(/\((R|TM)\)| Processor/g, "");
   return `<!-- deno-fmt-ignore -->
 ${tableText(["", "Zoon", `Apache ${apache}`], figures)}
 
-${zoon}. Three servers and 48 clients (or one) share ${machine.replace(/\((R|TM)\)| Processor/g, "")}.
+${zoon}. For the rates, three servers and 48 clients (or one) share ${cores}.
 A _pipelined_ client keeps 32 requests in flight. The slow disk adds 2 ms per fsync.
 [Performance](docs/performance.md) has the method, ranges and ties.`;
 }
