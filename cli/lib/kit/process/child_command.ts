@@ -180,6 +180,10 @@ export function spawnCommand(
     });
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
+    if (code === "ENOEXEC" && words[0] !== "/bin/sh") {
+      // As with execvp(3), `sh` runs a script that has no `#!` line.
+      return spawnCommand(["/bin/sh", "-c", 'exec "$@"', "sh", ...words], options);
+    }
     if (code === "ENOENT") throw new CliError(ExitCode.commandNotFound, `${words[0]}: command not found`);
     const reason = code === "EACCES" ? "permission denied; is it executable?" : message;
     throw new CliError(ExitCode.commandNotRunnable, `cannot run ${words[0]}: ${reason}`);
