@@ -1,26 +1,31 @@
 import { writeErr } from "../lib/kit/output.ts";
+import { StopRequests } from "../lib/kit/process/interruption.ts";
 import { listStopSignals } from "../lib/kit/process/stop_signals.ts";
 import { exitCodes } from "./decision.ts";
 
-/** The first SIGINT, SIGTERM or SIGHUP aborts the run, which then cleans up. The second ends the process. */
+/** The first SIGINT, SIGTERM or SIGHUP aborts the run, which then cleans up. A later one ends the process. */
 export class Interruption implements Disposable {
   readonly #signals = listStopSignals();
-  readonly #controller = new AbortController();
+  readonly #requests = new StopRequests();
   /** Printed if the process ends before it could clean up. */
   readonly #leftovers: (() => readonly string[])[] = [];
 
   constructor() {
     for (const name of this.#signals) process.on(name, this.#onSignal);
+    this.#requests.abandon.addEventListener("abort", () => {
+      for (const text of this.#leftovers.flatMap((messages) => messages())) writeErr(`zoon: ${text}\n`);
+      process.exit(exitCodes.stopped);
+    });
   }
 
   /** Aborted when the first process signal arrives. */
   get signal(): AbortSignal {
-    return this.#controller.signal;
+    return this.#requests.signal;
   }
 
   /** Stops the run as if a signal had arrived. */
   stop(): void {
-    this.#controller.abort();
+    if (!this.signal.aborted) this.#requests.request();
   }
 
   /** Registers messages about what the run has not cleaned up yet, such as its znodes. */
@@ -33,11 +38,5 @@ export class Interruption implements Disposable {
     for (const name of this.#signals) process.off(name, this.#onSignal);
   }
 
-  readonly #onSignal = () => {
-    if (this.signal.aborted) {
-      for (const text of this.#leftovers.flatMap((messages) => messages())) writeErr(`zoon: ${text}\n`);
-      process.exit(exitCodes.stopped);
-    }
-    this.#controller.abort();
-  };
+  readonly #onSignal = () => this.#requests.request();
 }

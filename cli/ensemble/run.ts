@@ -1,3 +1,4 @@
+import { StopRequests } from "../lib/kit/process/interruption.ts";
 import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
 import { rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -95,14 +96,14 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     command: getOwnCommand(),
     writeMissingFiles: (node) => writeMissingFiles(dataDir, layout, node, settings),
   });
-  let interrupted = false;
+  const interrupts = new StopRequests();
   onStopRequest(flags.exitWithParent === true, (reason) => {
+    if (reason === "SIGINT") interrupts.request();
     // A second Ctrl-C: the user does not want to wait.
-    if (reason === "SIGINT" && interrupted) {
+    if (interrupts.abandon.aborted) {
       launcher.killAll();
       process.exit(ExitCode.failed);
     }
-    interrupted ||= reason === "SIGINT";
     void launcher.stop(reason);
   });
   if (flags.exitWithStdin) {

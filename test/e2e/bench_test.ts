@@ -126,13 +126,15 @@ describe("zoon bench", () => {
   });
 
   for (const workers of ["1", "2"]) {
-    test(`when it is stopped it prints what it measured and cleans up, with ${workers} workers`, async () => {
+    const title = `after %s to its group it prints what it measured and cleans up, with ${workers} workers`;
+    test.each(["SIGINT", "SIGTERM"] as const)(title, async (signal) => {
       const run = startZoon(
         `bench -s ${hosts} --mix get --warmup 0 --duration 60s --ticks --workers ${workers}`,
+        { ownGroup: true },
       );
       await run.line(/"done":[1-9]/);
       expect((await childrenOf("/")).filter((name) => name!.startsWith("zoon-bench-"))).toHaveLength(1);
-      expect(await run.stop("SIGINT")).toMatchObject({ code: 130 });
+      expect(await run.stop(signal)).toMatchObject({ code: 130 });
       expect(run.err).toMatch(/^get +[0-9,.]+ /m);
       expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
     });
@@ -151,12 +153,18 @@ describe("zoon bench", () => {
     },
   );
 
-  test.skipIf(process.platform !== "linux")("under nohup it survives its terminal", async () => {
-    const words = `bench -s ${hosts} --warmup 0 --rate 100 --ops 200 --ticks --json`.split(" ");
-    const child = startProcess(["sh", "-c", 'trap "" HUP; exec "$0" "$@"', zoonBinary, ...words]);
-    child.child.stdout!.on("data", () => child.signal("SIGHUP"));
-    expect(await child.ended).toMatchObject({ code: 0 });
-  });
+  test.skipIf(process.platform !== "linux").each([1, 2])(
+    "under nohup %d workers survive",
+    async (workers) => {
+      const words = `bench -s ${hosts} --warmup 0 --rate 100 --ops 200 --ticks --json --workers ${workers}`
+        .split(" ");
+      const child = startProcess(["sh", "-c", 'trap "" HUP; exec "$0" "$@"', zoonBinary, ...words], {
+        ownGroup: true,
+      });
+      child.child.stdout!.on("data", () => child.signal("SIGHUP"));
+      expect(await child.ended).toMatchObject({ code: 0 });
+    },
+  );
 
   test("counts the txns that it writes, and mentions the znodes of a run that was killed", async () => {
     const session = await WireSession.open(server);

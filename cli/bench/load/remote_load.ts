@@ -1,5 +1,6 @@
 /** Runs a load in another process. Both sides send one JSON value per line, over its stdin and stdout. */
 import { writeOut } from "../../lib/kit/output.ts";
+import { listStopSignals } from "../../lib/kit/process/stop_signals.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
 import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
@@ -80,8 +81,8 @@ export class RemoteLoad implements Worker {
 
 /** Main function of a worker process. */
 export async function runWorker(): Promise<void> {
-  // Ctrl-C reaches all processes of a terminal. The parent process decides when the workers end.
-  process.on("SIGINT", () => {});
+  // A terminal and timeout(1) signal the whole process group. The parent decides when the workers end.
+  for (const signal of listStopSignals()) process.on(signal, () => {});
   const send = (message: Message) => writeOut(`${JSON.stringify(message)}\n`);
   const reply = (work: Promise<WorkerEnd | void>) =>
     work.then((end) => send({ result: end ?? null }), (error: Error) => send({ problem: error.message }));

@@ -13,17 +13,10 @@ const quietMs = 300;
 export const interruptedTooLate = "Interrupted, but the command ran to completion";
 
 /** The requests to stop a command: Ctrl-C, or signals. */
-export class Interruption {
-  /** True if the command ends by itself after the first request, and must be waited for. */
-  isDelayed = false;
+export class StopRequests {
   readonly #first = new AbortController();
   readonly #second = new AbortController();
-  readonly #warn: (line: string) => void;
   #firstMs = 0;
-
-  constructor(warn: (line: string) => void) {
-    this.#warn = warn;
-  }
 
   /** Aborts at the first request to stop. */
   get signal(): AbortSignal {
@@ -42,12 +35,23 @@ export class Interruption {
     }
     this.#firstMs = performance.now();
     this.#first.abort();
-    setTimeout(() => {
+  }
+}
+
+/** The requests to stop a command that may have to finish its writes first. */
+export class Interruption extends StopRequests {
+  /** True if the command ends by itself after the first request, and must be waited for. */
+  isDelayed = false;
+
+  constructor(warn: (line: string) => void) {
+    super();
+    const explainDelay = () => {
       if (!this.isDelayed || this.abandon.aborted) return;
-      this.#warn(
+      warn(
         "Stopping after the writes in flight. Interrupt again to stop at once, which may leave znodes inaccessible",
       );
-    }, quietMs).unref();
+    };
+    this.signal.addEventListener("abort", () => setTimeout(explainDelay, quietMs).unref());
   }
 
   /** Defers Ctrl-C, for writes that must not be cut off. @returns The abort signals for those writes. */
