@@ -22,10 +22,15 @@ export function findProxy(target: URL, env: NodeJS.ProcessEnv): HttpProxy | null
   if (/^all/i.test(variable) && !/^https?:/i.test(url)) return null;
   const shown = url.replace(/:\/\/.*@/s, "://");
   return {
-    url,
+    url: url.replace(/(?<=:\/\/).*(?=@)/s, escapeLogin),
     notice:
       `request goes through the proxy ${shown} (${variable}). For a direct connection, add ${host} to ${exceptions}`,
   };
+}
+
+/** Escapes the characters that a URL parser would misread in a login, as in `corp\bob`. Keeps `%5C`. */
+function escapeLogin(login: string): string {
+  return login.replace(/[\\/?#]|%(?![\da-f]{2})/gi, encodeURIComponent);
 }
 
 const loopbackHosts = ["localhost", "127.0.0.0/8", "::1", "0.0.0.0", "::"];

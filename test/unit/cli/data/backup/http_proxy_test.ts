@@ -44,3 +44,12 @@ test("the notice has the proxy without its login", () => {
       "request goes through the proxy http://p:3128 (http_proxy). For a direct connection, add zk1 to no_proxy",
     );
 });
+
+test.each([
+  ["corp\\bob:pw", "corp\\bob:pw"],
+  ["corp%5Cbob:pw", "corp\\bob:pw"],
+  ["bob:a/b?c#d@e%", "bob:a/b?c#d@e%"],
+])("the login %s is read as %s", (typed, login) => {
+  const { host, username, password } = new URL(find("zk1", { http_proxy: `http://${typed}@p:3128/` })!.url);
+  expect([host, decodeURIComponent(`${username}:${password}`)]).toEqual(["p:3128", login]);
+});
