@@ -1,4 +1,5 @@
 import { wrongUsage } from "./errors.ts";
+import { findTextWarning } from "./value_warnings.ts";
 
 /**
  * Checks a path before anything is sent.
@@ -16,6 +17,7 @@ export function checkPath(path: string, sequential = false): string {
 function describePathMistake(path: string): string | null {
   if (path === "") return 'The path is empty; the root is "/"';
   const shown = JSON.stringify(path);
+  if (path.endsWith("\r")) return findTextWarning(shown, path)!;
   const meant = `/${path.split("/").filter((name) => name !== "").join("/")}`;
   if (/^[A-Za-z]:\//.test(path)) {
     return `${shown} is a Windows path. Git Bash rewrites each argument that begins with "/"; ` +

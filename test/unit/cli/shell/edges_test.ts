@@ -44,6 +44,12 @@ describe("checkPath()", () => {
     }
   });
 
+  test("names a carriage return at the end", () => {
+    expect(refusalOf("/a\r").message).toStartWith(
+      '"/a\\r" ends with a carriage return; if it comes from a file',
+    );
+  });
+
   test("suggests the path that was meant", () => {
     expect(refusalOf("a//b/").message).toBe('A path begins with "/"; did you mean /a/b?');
     expect(refusalOf("/a//b").message).toBe('"/a//b" has two slashes in a row; did you mean /a/b?');
