@@ -29,6 +29,7 @@ import {
   findNewAclProblem,
   toArgumentError,
 } from "./create_request.ts";
+import { forgetKey } from "./environment.ts";
 import { environmentKey } from "./environment.ts";
 import {
   makeBadArgumentsError,
@@ -262,6 +263,10 @@ export class Client extends ClientSession implements ZooKeeper {
     const kind = kinds.read("removeWatches", OpCode.removeWatches, forget);
     const answer = this.request(kind, path, null, (writer) => writer.int(WatcherTypeCode[type]));
     return local ? answer.catch(forget) : answer;
+  }
+
+  [forgetKey](path: string, listener: types.WatchListener): void {
+    this.watches.remove(withChroot(this.chroot, path), "any", listener);
   }
 
   rawRequest(opCode: number, body: Uint8Array): Promise<types.RawReply> {

@@ -4,7 +4,7 @@ import type { Socket, SocketEvents } from "../base/network.ts";
 import type { Random } from "../base/random.ts";
 import type { ServerAddress } from "./connection_string.ts";
 import { makeBadArgumentsError } from "./errors.ts";
-import type { TlsOptions } from "./types.ts";
+import type { TlsOptions, WatchListener } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
 /** The network interface through which a client connects to servers. */
@@ -61,6 +61,17 @@ export const closingKey: unique symbol = Symbol.for("zoon.clientClosing");
 
 /** Key of the client property that {@linkcode openedMs} reads. */
 export const openedKey: unique symbol = Symbol.for("zoon.clientOpened");
+
+/** Key of the client method that {@linkcode forgetListener} calls. */
+export const forgetKey: unique symbol = Symbol.for("zoon.clientForget");
+
+/**
+ * Removes a listener from all watches of a path, without a request or a last event. The server keeps its
+ * watch until that fires or the connection ends.
+ */
+export function forgetListener(zk: ZooKeeper, path: string, listener: WatchListener): void {
+  (zk as { [forgetKey]?(path: string, listener: WatchListener): void })[forgetKey]?.(path, listener);
+}
 
 /**
  * When the client asked for its session on the present connection, in monotonic ms; -Infinity if there was

@@ -1,4 +1,5 @@
 import type { Timer } from "../base/clock.ts";
+import { forgetListener } from "../client/environment.ts";
 import { ifMissing, NoNodeError } from "../client/errors.ts";
 import type { NodeChildren, NodeContent, WatcherType, WatchEvent, WatchListener } from "../client/types.ts";
 import type { Stat } from "../protocol/stat.ts";
@@ -61,11 +62,13 @@ export async function readWatched<T extends WithStat>(
     lastZxidAtEvent = zk.lastZxid;
     deliver(fired);
   };
+  // A read that consists of several requests may have set watches of both types.
+  const forgetOtherWatches = () => forgetListener(zk, path, listener);
   const forget = () => {
-    if (isOver) return;
+    if (isOver) return forgetOtherWatches();
     isOver = true;
     timer?.cancel();
-    zk.removeWatches(path, type, { listener, local: true }).catch(() => {});
+    zk.removeWatches(path, type, { listener, local: true }).then(forgetOtherWatches, forgetOtherWatches);
   };
   const hasChanged = async (seen: Stat | null): Promise<boolean> => {
     const field = type === "data" ? "mzxid" : "pzxid";

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { isatty } from "node:tty";
 import { type EvidenceWord, examineServer } from "../../lib/servers/server_evidence.ts";
 import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
@@ -40,10 +41,13 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
   };
   const isLive = json !== true && supportsCursorMovement();
   const times = count ?? (isLive || json === true ? Infinity : 1);
-  const stopped = Promise.withResolvers<"stopped">();
-  const pause = () => Promise.race([stopped.promise, Bun.sleep(Math.max(interval, shortestIntervalMs))]);
-  onStopRequest(false, () => stopped.resolve("stopped"));
-  const release = isLive ? enterFullScreen(() => stopped.resolve("stopped")) : () => {};
+  const stopped = new AbortController();
+  const pause = () =>
+    sleep(Math.max(interval, shortestIntervalMs), "elapsed", { signal: stopped.signal }).catch(() =>
+      "stopped"
+    );
+  onStopRequest(false, () => stopped.abort());
+  const release = isLive ? enterFullScreen(() => stopped.abort()) : () => {};
   try {
     let earlier = await measure();
     if (isLive) draw(computeEnsembleLoad(undefined, earlier));

@@ -11,6 +11,7 @@ import {
   type WatchEvent,
   type ZooKeeper,
 } from "../../../mod.ts";
+import { forgetListener } from "../../../src/client/environment.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import { makeIntegerParser, parseWaitMs } from "../operands.ts";
@@ -96,6 +97,8 @@ class Waiting {
   #isLate = false;
   #hasToldOfServers = false;
   #wake = () => {};
+  /** The client that has the watches. */
+  #client: ZooKeeper | undefined;
 
   constructor(path: string, flags: WaitFlags, shell: Shell) {
     this.#path = path;
@@ -111,7 +114,12 @@ class Waiting {
    */
   async waitUntilTimeout(): Promise<string | null> {
     const { timeout } = this.#flags;
-    const waiting = this.#wait();
+    const onAbort = () => this.#wake();
+    this.#signal.addEventListener("abort", onAbort);
+    const waiting = this.#wait().finally(() => {
+      this.#signal.removeEventListener("abort", onAbort);
+      if (this.#client !== undefined) forgetListener(this.#client, this.#path, this.#onEvent);
+    });
     const inTime = await (timeout === undefined ? waiting : awaitWithTimeout(waiting, timeout));
     if (inTime !== undefined) return inTime;
     this.#isLate = true;
@@ -131,7 +139,8 @@ class Waiting {
       const isLast = this.#isLate;
       try {
         this.#shell.checkEphemerals();
-        const lacking = await this.#checkConditions(await this.#shell.session.client());
+        this.#client = await this.#shell.session.client();
+        const lacking = await this.#checkConditions(this.#client);
         if (lacking === null || this.#wasMet) return null;
         if (isLast) return lacking;
         await woken;
