@@ -90,7 +90,7 @@ export function defineShellCommand() {
       collectVariable,
     )
     .option("--check", "check the script without running it")
-    .option("--strict", "treat warnings as errors: do not run a script that has any")
+    .option("--strict", "treat warnings as errors, except those that a correct script may cause")
     .addOption(new Option("--as-zkcli").hideHelp())
     .passThroughOptions()
     .addHelpText("after", more)

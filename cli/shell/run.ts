@@ -7,6 +7,7 @@ import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { type BatchHost, createBatchHost, runBatch } from "./batch.ts";
 import { commandTable } from "./command_table.ts";
 import { findCommand } from "./find_command.ts";
+import { streamHistoryBytesMax } from "./line_history.ts";
 import type { Line } from "./line_runner.ts";
 import { findMisplacedWords, notWaitsTimeout } from "./misplaced_words.ts";
 import type { Finding } from "./script/check_script.ts";
@@ -32,7 +33,8 @@ export async function runShell(options: ShellOptions, words: readonly string[]):
   if (isZkCli) return await (await import("./zkcli/run.ts")).runZkCli(options, words);
   if (words.length > 0) return await runOneCommand(options, words);
   if (files.length === 0 && !checkOnly && !options.isStrict) {
-    return await runScripts(options, [{ name: "stdin", lines: decodeLines(Bun.stdin.stream()) }]);
+    const lines = decodeLines(Bun.stdin.stream());
+    return await runScripts(options, [{ name: "stdin", lines }], streamHistoryBytesMax);
   }
   if (files.indexOf("-") !== files.lastIndexOf("-")) {
     throw wrongUsage("-f - can read standard input only once");
@@ -72,12 +74,17 @@ async function runOneCommand(options: ShellOptions, words: readonly string[]): P
 }
 
 /** Runs scripts one after the other, in one session. */
-function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<number> {
+function runScripts(
+  options: ShellOptions,
+  scripts: readonly Script[],
+  historyBytesMax = Infinity,
+): Promise<number> {
   return withShell(
     options,
     createBatchHost(chooseScriptSource(options), options.json),
     ExitCode.failed,
     async (shell) => {
+      shell.history.bytesMax = historyBytesMax;
       if (options.isPipeline) shell.parentsAhead = new ParentsAhead();
       let script: Script;
       const onWarning = (message: string, line: number | null) => {

@@ -10,6 +10,7 @@ import type { Interruption } from "../lib/kit/process/interruption.ts";
 import type { Json } from "../lib/kit/text/json.ts";
 import type { Progress } from "../lib/kit/text/progress.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
+import type { LineHistory } from "./line_history.ts";
 import type { PendingWrites } from "../lib/subtrees/pending_writes.ts";
 import type { ParentsAhead } from "./script/parents_ahead.ts";
 import type { Word } from "./words.ts";
@@ -168,7 +169,7 @@ export interface Shell {
   /** True if a person types the commands. */
   readonly isPrompt: boolean;
   /** Lines that were run, including the current one. */
-  readonly history: readonly string[];
+  readonly history: LineHistory;
   /** The current znode. Null in a script before its first `cd`: all paths are then absolute. */
   place: string | null;
   /** The current znode before the last `cd`. */

@@ -13,6 +13,7 @@ import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { pause } from "../lib/kit/pause.ts";
 import { interruptedTooLate, Interruption } from "../lib/kit/process/interruption.ts";
 import { Progress } from "../lib/kit/text/progress.ts";
+import { LineHistory } from "./line_history.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
 import { withRepeatedReads } from "./repeat_reads.ts";
@@ -62,7 +63,7 @@ export class ShellState implements Shell {
   readonly commands: readonly ShellCommand[];
   readonly session: RunnerSession;
   readonly host: ShellHost;
-  readonly history: string[] = [];
+  readonly history = new LineHistory();
   place: string | null;
   formerPlace: string | null = null;
   printWatches = true;

@@ -15,9 +15,8 @@ export const historyCommand = defineCommand({
   needsSession: false,
   inTransaction: "runs",
   run(_call, shell) {
-    const from = Math.max(0, shell.history.length - shownLines);
-    const lines = shell.history.slice(from).map((line, at) => ({
-      number: from + at,
+    const lines = shell.history.listNewest(shownLines).map(({ number, line }) => ({
+      number,
       line: redactSecret(shell.commands, line),
     }));
     return ({

@@ -229,10 +229,10 @@ export class Interpreter implements LineRunner {
   /** Runs a line from the history again. In the history, that line replaces the `redo` command. */
   async #redo(index: number, line: Line): Promise<Outcome> {
     const { history } = this.shell;
-    if (index >= history.length - 1) throw wrongUsage("Command index out of range");
-    const statement = readLine(history[index], this.#variables.lookup, this.#scope(true))!;
+    const text = history.getEarlier(index);
+    const statement = readLine(text, this.#variables.lookup, this.#scope(true))!;
     if (statement.command?.name === "redo") throw wrongUsage("No redoing redos");
-    history[history.length - 1] = history[index];
+    history.replaceNewest(text);
     return await this.run(statement, line);
   }
 

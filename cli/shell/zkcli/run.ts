@@ -1,6 +1,7 @@
 import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { createBatchHost, runBatch } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
+import { streamHistoryBytesMax } from "../line_history.ts";
 import type { ShellOptions } from "../shell_options.ts";
 import { ShellSession } from "../shell_session.ts";
 import { ShellState } from "../shell_state.ts";
@@ -20,6 +21,7 @@ export function runZkCli(options: ShellOptions, words: readonly string[]): Promi
     onState: ({ state }) => zkCli.onState(state),
   });
   const shell = new ShellState(commandTable, session, host);
+  shell.history.bytesMax = streamHistoryBytesMax;
   const zkCli: ZkCli = new ZkCli(shell, options.waitForConnection);
   const run = async () => {
     shell.printLine(`Connecting to ${options.server}`);

@@ -90,9 +90,11 @@ export class ZkCli implements LineRunner {
       await this.#close();
       return await this.#awaitConnection(shell.session.connect(words[0] ?? null));
     }
-    const call = apache === undefined || command.name === "reconfig"
+    // An alias has the syntax of its command: `rmr` takes one path, as in Apache's 3.4 and 3.5.
+    const syntax = apacheCommands.get(command.name);
+    const call = syntax === undefined || command.name === "reconfig"
       ? parseAsZoonCall(command, words)
-      : parseApacheCall(command, apache, words, shell);
+      : parseApacheCall(command, syntax, words, shell);
     const warnings = command.findWarnings?.(call, words.map((word) => new Word(word))) ?? [];
     for (const warning of warnings) shell.warn(warning);
     const run = apache?.runOf?.(call) ?? command.run;
@@ -122,11 +124,10 @@ export class ZkCli implements LineRunner {
   async #redo(index: string | undefined): Promise<void> {
     if (index === undefined) return;
     const { history } = this.shell;
-    const number = parseJavaInt(index);
-    if (number < 0 || number >= history.length - 1) throw wrongUsage("Command index out of range");
-    const words = splitAsApache(history[number]);
+    const text = history.getEarlier(parseJavaInt(index));
+    const words = splitAsApache(text);
     if (words[0] === "redo") throw wrongUsage("No redoing redos");
-    history[history.length - 1] = history[number];
+    history.replaceNewest(text);
     await this.runWords(words);
   }
 

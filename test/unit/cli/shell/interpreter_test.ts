@@ -79,7 +79,7 @@ describe("a shell", () => {
   test("ignores blank lines and comments", async () => {
     const { run, shell } = shellOn(new FakeTree());
     for (const line of ["", "   ", "# a comment"]) expect(await run(line)).toBe(0);
-    expect(shell.history).toEqual([]);
+    expect(shell.history.length).toBe(0);
   });
 
   test("gives one JSON value per command, failures included", async () => {
@@ -185,6 +185,15 @@ describe("history", () => {
     expect(await run("redo 4")).toBe(2);
     await run("redo 0");
     expect(seen.err).toContain("Command index out of range");
+  });
+
+  test("drops the oldest lines at its limit, and the others keep their numbers", async () => {
+    const { run, seen, shell } = shellOn(new FakeTree());
+    shell.history.bytesMax = 350;
+    for (const line of ["echo a", "echo b", "echo c", "redo 1", "history"]) await run(line);
+    expect(seen.out).toBe("a\nb\nc\nb\n2 - echo c\n3 - echo b\n4 - history\n");
+    expect(await run("redo 2")).toBe(2);
+    expect(seen.err).toStartWith("Line 2 is no longer in the history");
   });
 
   test("hides secrets, and knows them by any spelling", async () => {
