@@ -29,8 +29,7 @@ import {
   findNewAclProblem,
   toArgumentError,
 } from "./create_request.ts";
-import { forgetKey } from "./environment.ts";
-import { environmentKey } from "./environment.ts";
+import { environmentKey, forgetKey } from "./environment.ts";
 import {
   makeBadArgumentsError,
   MarshallingError,
