@@ -1,6 +1,7 @@
 #!/usr/bin/env bun
 // Reads the id of the parent process before any command is loaded.
 import "../src/io/process/parent_process.ts";
+import { scheduleNormalJitPolicy } from "../src/io/process/jit_policy.ts";
 import { addPriority } from "../src/io/process/journal.ts";
 import { changingCommands, isUnknownCommand, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./lib/kit/errors.ts";
@@ -32,6 +33,7 @@ async function routeHelp(words: string[]): Promise<string[]> {
 }
 
 async function main(): Promise<void> {
+  scheduleNormalJitPolicy();
   const words = await routeHelp(await resolveArguments(process.argv0, process.argv.slice(2)));
   if (changingCommands.has(words[0])) continueIfOutputFails();
   const { groups, hidden } = await loadCommands(words[0]);

@@ -1,5 +1,5 @@
 /** Output and signal handling for all non-interactive shells. */
-import { isatty } from "node:tty";
+import { isTerminal } from "../lib/kit/is_terminal.ts";
 import { signalToExitCode } from "../lib/kit/process/interruption.ts";
 import { listStopSignals } from "../lib/kit/process/stop_signals.ts";
 import { awaitWithTimeout } from "../lib/kit/within.ts";
@@ -19,7 +19,7 @@ export interface BatchHost extends ShellHost {
 }
 
 export function createBatchHost(source: ShellHost["source"], json: boolean): BatchHost {
-  return { source, json, output: new Output(), screen: getStdoutScreen(), showsProgress: isatty(2) };
+  return { source, json, output: new Output(), screen: getStdoutScreen(), showsProgress: isTerminal(2) };
 }
 
 /**

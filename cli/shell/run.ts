@@ -1,6 +1,6 @@
-import { isatty } from "node:tty";
 import { ExitCode, wrongUsage } from "../lib/kit/errors.ts";
 import { describeFailure } from "../lib/kit/error_text.ts";
+import { isTerminal } from "../lib/kit/is_terminal.ts";
 import { decodeLines } from "../lib/kit/text/lines.ts";
 import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";
 import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
@@ -27,7 +27,7 @@ import { ShellState } from "./shell_state.ts";
  */
 export async function runShell(options: ShellOptions, words: readonly string[]): Promise<number> {
   const { files, checkOnly, isZkCli } = options;
-  if (words.length === 0 && files.length === 0 && !checkOnly && isatty(0) && isatty(1)) {
+  if (words.length === 0 && files.length === 0 && !checkOnly && isTerminal(0) && isTerminal(1)) {
     return await (await import("./prompt/interactive.ts")).runInteractive(options);
   }
   if (isZkCli) return await (await import("./zkcli/run.ts")).runZkCli(options, words);

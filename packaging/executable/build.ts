@@ -159,6 +159,8 @@ function compile(file: string, flags: string[]): void {
     "--format=esm",
     "--splitting",
     "--sourcemap",
+    // src/io/process/jit_policy.ts ends this policy when real work begins.
+    "--compile-jit-policy=16",
     // Ignore .env and bunfig.toml in the current directory.
     "--no-compile-autoload-dotenv",
     "--no-compile-autoload-bunfig",

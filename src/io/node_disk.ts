@@ -46,6 +46,7 @@ import { assert } from "../base/assert.ts";
 import { pathOf, writeThenFsync } from "../base/file_calls.ts";
 import { LogThread, type WriteFailure } from "./log_thread.ts";
 import { countTraffic } from "./process/garbage.ts";
+import { countInput } from "./process/jit_policy.ts";
 
 const openFlags: Readonly<Record<OpenMode, string>> = {
   read: "r",
@@ -209,6 +210,7 @@ class NodeFile implements DiskFile {
 
   readAt(target: Uint8Array, position: number): number {
     countTraffic(target.length);
+    countInput(target.length);
     return attempt(
       this.path,
       verbs.read,

@@ -1,4 +1,4 @@
-import { isatty } from "node:tty";
+import { isTerminal } from "../../lib/kit/is_terminal.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { Progress } from "../../lib/kit/text/progress.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
@@ -44,7 +44,7 @@ export class LiveLine implements Disposable {
 
   /** @returns A line that redraws itself until it is disposed, if standard error is a terminal. */
   static onStandardError(): LiveLine {
-    const isScreen = isatty(2) && process.env.TERM !== "dumb";
+    const isScreen = isTerminal(2) && process.env.TERM !== "dumb";
     const live = new LiveLine(
       isScreen ? writeErr : null,
       () => performance.now(),

@@ -1,4 +1,4 @@
-import { isatty } from "node:tty";
+import { isTerminal } from "../../lib/kit/is_terminal.ts";
 import { loadMoment } from "../../lib/server_files/load_moment.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
@@ -56,7 +56,7 @@ export async function runAt(
   const before = words.slice(0, start);
   const moment = before.filter((word) => !isFlag(word)).join(" ");
   const tree = await loadMoment(dataDir, moment);
-  if (isatty(2)) writeErr(`As of zxid 0x${zxidToHex(tree.lastProcessedZxid)}\n`);
+  if (isTerminal(2)) writeErr(`As of zxid 0x${zxidToHex(tree.lastProcessedZxid)}\n`);
   const client = makePastClient(tree);
   const session = {
     servers: "",

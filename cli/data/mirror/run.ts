@@ -1,6 +1,5 @@
 import { existsSync, statSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { isatty } from "node:tty";
 import type { StatusView } from "../../../src/admin/status_view.ts";
 import { formatServer } from "../../../src/client/connection_string.ts";
 import { openStderrLog } from "../../../src/io/log_sink.ts";
@@ -10,6 +9,7 @@ import type { Membership } from "../../../src/quorum/membership.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { loadData } from "../../lib/kit/files/load_data.ts";
+import { isTerminal } from "../../lib/kit/is_terminal.ts";
 import { hasOutputFailed, writeOut } from "../../lib/kit/output.ts";
 import { progressLine } from "../../lib/kit/text/reading_progress.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
@@ -120,7 +120,7 @@ async function checkSourceAndDirectory(
 
 /** Reports the mirror's progress until the process ends. */
 async function showProgress(server: RunningServer, json: boolean): Promise<never> {
-  const isLive = !json && supportsCursorMovement() && isatty(2);
+  const isLive = !json && supportsCursorMovement() && isTerminal(2);
   let shown = "";
   let shownMs = -Infinity;
   for (;;) {

@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { normalizeText } from "../../../src/base/text.ts";
@@ -18,7 +17,7 @@ let unsaved: string | undefined;
  */
 export function loadOwnLogin(env: Readonly<Record<string, string | undefined>> = process.env): string {
   const file = resolveStateFilePath("restore_login", env);
-  const password = (file && readPassword(file)) ?? (unsaved ??= randomBytes(24).toString("hex"));
+  const password = (file && readPassword(file)) ?? (unsaved ??= makePassword());
   return `${ownUser}:${password}`;
 }
 
@@ -26,7 +25,7 @@ export function loadOwnLogin(env: Readonly<Record<string, string | undefined>> =
 function readPassword(file: string): string | undefined {
   try {
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, randomBytes(24).toString("hex"), { flag: "wx", mode: 0o600 });
+    writeFileSync(file, makePassword(), { flag: "wx", mode: 0o600 });
   } catch {
     // The file already exists, or cannot be written.
   }
@@ -35,4 +34,8 @@ function readPassword(file: string): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+function makePassword(): string {
+  return crypto.getRandomValues(Buffer.alloc(24)).toString("hex");
 }

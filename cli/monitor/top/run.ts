@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { isatty } from "node:tty";
+import { isTerminal } from "../../lib/kit/is_terminal.ts";
 import { type EvidenceWord, examineServer } from "../../lib/servers/server_evidence.ts";
 import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
@@ -79,7 +79,7 @@ function draw(load: EnsembleLoad): void {
 /** Switches the terminal to full-screen mode and raw input. @returns A function that restores it. */
 function enterFullScreen(stop: () => void): () => void {
   writeOut(enterScreen);
-  const hasKeys = isatty(0);
+  const hasKeys = isTerminal(0);
   if (hasKeys) {
     process.stdin.setRawMode(true);
     process.stdin.on("data", (keys: Buffer) => {

@@ -1,6 +1,6 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor } from "node:readline";
-import { isatty } from "node:tty";
 import { describeFailure } from "../../lib/kit/error_text.ts";
+import { isTerminal } from "../../lib/kit/is_terminal.ts";
 import { ensembleDirFromEnv } from "../../lib/kit/local_ensemble.ts";
 import { signalToExitCode } from "../../lib/kit/process/interruption.ts";
 import { isInForeground } from "../../lib/kit/process/job_control.ts";
@@ -95,7 +95,7 @@ class Terminal implements ShellOutput {
       source: "prompt",
       output: this,
       screen: getStdoutScreen(),
-      showsProgress: isatty(2),
+      showsProgress: isTerminal(2),
       json,
       isZkCli,
       pauseTerminal: () => this.#pause(),

@@ -1,7 +1,7 @@
 /** Finds the facts for `target_rules.ts`, and carries out what it decides. */
 import { existsSync } from "node:fs";
-import { isatty } from "node:tty";
 import { findInstalledZooCfg } from "../files/installed_config.ts";
+import { isTerminal } from "../is_terminal.ts";
 import { ensembleDirFromEnv, ensembleDirWithoutFlag } from "../local_ensemble.ts";
 import { writeErr } from "../output.ts";
 import * as rules from "./target_rules.ts";
@@ -9,7 +9,7 @@ import * as rules from "./target_rules.ts";
 /** Modules are imported lazily, since a command with `-s` needs none of them. */
 export const facts: rules.Facts = {
   variables: { server: process.env.ZOON_SERVER?.trim() || undefined, dataDir: ensembleDirFromEnv },
-  isVerbose: isatty(2),
+  isVerbose: isTerminal(2),
   exists: existsSync,
   async readEnsemble(dataDir) {
     return existsSync(dataDir)

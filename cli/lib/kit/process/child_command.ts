@@ -1,6 +1,6 @@
 import { constants } from "node:os";
-import { isatty } from "node:tty";
 import { CliError, ExitCode } from "../errors.ts";
+import { isTerminal } from "../is_terminal.ts";
 import { CommandGuard } from "./command_guard.ts";
 import { CommandJob } from "./command_job.ts";
 import { TerminalControl } from "./job_control.ts";
@@ -81,7 +81,7 @@ export class ChildCommand implements Disposable {
     mayContinue: () => boolean = () => true,
   ) {
     this.#mayContinue = mayContinue;
-    const terminal = input === undefined && isatty(0) ? TerminalControl.open() : null;
+    const terminal = input === undefined && isTerminal(0) ? TerminalControl.open() : null;
     try {
       this.#process = terminal === null
         // On Windows a detached process has no console.

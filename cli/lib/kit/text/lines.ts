@@ -1,4 +1,5 @@
 import { detectEncoding } from "../../../../src/base/text.ts";
+import { countInput } from "../../../../src/io/process/jit_policy.ts";
 import { wrongUsage } from "../errors.ts";
 
 /**
@@ -22,6 +23,7 @@ export async function* decodeLines(
     }
   };
   for await (const chunk of joinFirstChunks(bytes)) {
+    countInput(chunk.length);
     decoder ??= new TextDecoder(detectEncoding(chunk), { fatal: !isLenient });
     const lines = decode(chunk).split("\n");
     lines[0] = rest + lines[0];

@@ -1,6 +1,6 @@
-import { isatty } from "node:tty";
 import type { Disk } from "../../../../src/base/disk.ts";
 import { nodeDisk } from "../../../../src/io/node_disk.ts";
+import { isTerminal } from "../is_terminal.ts";
 import { writeErr } from "../output.ts";
 import { Progress } from "./progress.ts";
 import { supportsCursorMovement } from "./style.ts";
@@ -30,7 +30,7 @@ export function withReadProgress(disk: Disk, line: Progress): Disk {
 
 /** Shown only if the command's output goes to the terminal. It would disturb a pager's screen. */
 export const progressLine = new Progress(
-  supportsCursorMovement() && isatty(2) ? writeErr : null,
+  supportsCursorMovement() && isTerminal(2) ? writeErr : null,
   () => performance.now(),
   500,
 );

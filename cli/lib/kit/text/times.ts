@@ -1,7 +1,7 @@
 /** Reads times as people write them, and formats times so that they can be read again. */
-import { isatty } from "node:tty";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { wrongUsage } from "../errors.ts";
+import { isTerminal } from "../is_terminal.ts";
 import { writeErr } from "../output.ts";
 import { clockSkewMs, parseTime } from "./parse_time.ts";
 
@@ -34,9 +34,11 @@ export async function readTime(text: string, use: TimeUse, nowMs: number = Date.
   if (timeMs > nowMs + clockSkewMs) throw wrongUsage(`${quoted} is in the future: ${time}${doubt}`);
   const quietSpellings = !found.isClockTime
     ? [exactSpan]
-    : [exactWithOffset, ...use === "show" && !isatty(2) ? [exactLocal] : []];
+    : [exactWithOffset, ...use === "show" && !isTerminal(2) ? [exactLocal] : []];
   if (doubt !== "") {
-    if (use === "delete" && (isatty(0) || isatty(2))) throw wrongUsage(`${quoted} can mean ${time}${doubt}`);
+    if (use === "delete" && (isTerminal(0) || isTerminal(2))) {
+      throw wrongUsage(`${quoted} can mean ${time}${doubt}`);
+    }
     writeErr(`zoon: warning: ${quoted} is read as ${time}${doubt}\n`);
   } else if (!quietSpellings.some((pattern) => pattern.test(text.trim()))) {
     writeErr(`zoon: ${quoted} is read as ${time}\n`);
