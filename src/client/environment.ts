@@ -3,9 +3,7 @@ import type { Hasher } from "../base/hash.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import type { Random } from "../base/random.ts";
 import type { ServerAddress } from "./connection_string.ts";
-import { makeBadArgumentsError } from "./errors.ts";
-import type { TlsOptions, WatchListener } from "./types.ts";
-import type { ZooKeeper } from "./zookeeper.ts";
+import type { TlsOptions } from "./types.ts";
 
 /** The network interface through which a client connects to servers. */
 export interface ClientNetwork {
@@ -56,54 +54,11 @@ export interface ClientEnvironment {
  */
 export const environmentKey: unique symbol = Symbol.for("zoon.clientEnvironment");
 
-/** Key under which a client keeps the listeners of {@linkcode onClosing}. */
+/** Key under which a client keeps the listeners of `onClosing`. */
 export const closingKey: unique symbol = Symbol.for("zoon.clientClosing");
 
-/** Key of the client property that {@linkcode openedMs} reads. */
+/** Key of the client property that `openedMs` reads. */
 export const openedKey: unique symbol = Symbol.for("zoon.clientOpened");
 
-/** Key of the client method that {@linkcode forgetListener} calls. */
+/** Key of the client method that `forgetListener` calls. */
 export const forgetKey: unique symbol = Symbol.for("zoon.clientForget");
-
-/**
- * Removes a listener from all watches of a path, without a request or a last event. The server keeps its
- * watch until that fires or the connection ends.
- */
-export function forgetListener(zk: ZooKeeper, path: string, listener: WatchListener): void {
-  (zk as { [forgetKey]?(path: string, listener: WatchListener): void })[forgetKey]?.(path, listener);
-}
-
-/**
- * When the client asked for its session on the present connection, in monotonic ms; -Infinity if there was
- * none.
- */
-export function openedMs(zk: ZooKeeper): number {
-  return (zk as { readonly [openedKey]?: number })[openedKey] ?? -Infinity;
-}
-
-/**
- * Calls `listener` when `close()` is called, before the request is sent: from then on others may get the
- * locks that the session holds. The client's state changes to `closed` later, when the server has answered.
- *
- * @returns Removes the listener.
- */
-export function onClosing(zk: ZooKeeper, listener: () => void): () => void {
-  const listeners = (zk as { readonly [closingKey]?: Set<() => void> })[closingKey];
-  listeners?.add(listener);
-  return () => listeners?.delete(listener);
-}
-
-/**
- * The clock and randomness of a client, for the recipes that run on it. In the simulator both are virtual.
- *
- * @throws {BadArgumentsError} `zk` was not made by `connect()` or `openClient()`.
- */
-export function environmentOf(zk: ZooKeeper): Pick<ClientEnvironment, "clock" | "random" | "warn"> {
-  const environment = (zk as { readonly [environmentKey]?: ClientEnvironment })[environmentKey];
-  if (environment !== undefined) return environment;
-  throw makeBadArgumentsError(
-    null,
-    null,
-    "this object has no clock: it was not made by connect() or openClient()",
-  );
-}

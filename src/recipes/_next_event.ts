@@ -1,5 +1,5 @@
 import type { Timer } from "../base/clock.ts";
-import { forgetListener } from "../client/environment.ts";
+import { forgetListener } from "../client/internals.ts";
 import { ifMissing, NoNodeError } from "../client/errors.ts";
 import type { NodeChildren, NodeContent, WatcherType, WatchEvent, WatchListener } from "../client/types.ts";
 import type { Stat } from "../protocol/stat.ts";

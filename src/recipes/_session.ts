@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Random } from "../base/random.ts";
-import { environmentOf } from "../client/environment.ts";
+import { environmentOf } from "../client/internals.ts";
 import {
   ClientClosedError,
   ConnectionLossError,

@@ -17,7 +17,7 @@
  * T. What is then left of the lease is longer than an election, so a failover costs nobody a lock.
  */
 import type { Clock, Timer } from "../base/clock.ts";
-import { onClosing, openedMs } from "../client/environment.ts";
+import { onClosing, openedMs } from "../client/internals.ts";
 import { ConnectionLossError, MultiError, SessionMovedError } from "../client/errors.ts";
 import type { ClientState } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";

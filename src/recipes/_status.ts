@@ -1,4 +1,4 @@
-import { environmentOf } from "../client/environment.ts";
+import { environmentOf } from "../client/internals.ts";
 import { ClientClosedError, SessionExpiredError, type ZkError } from "../client/errors.ts";
 import { emitEvent, type RecipeEvent } from "./_events.ts";
 import { checkMs, type RecipeSession } from "./_session.ts";

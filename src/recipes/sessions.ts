@@ -1,4 +1,4 @@
-import { environmentOf } from "../client/environment.ts";
+import { environmentOf } from "../client/internals.ts";
 import { makeBadArgumentsError, SessionExpiredError } from "../client/errors.ts";
 import type { ClientState } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";

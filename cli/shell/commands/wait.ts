@@ -11,7 +11,7 @@ import {
   type WatchEvent,
   type ZooKeeper,
 } from "../../../mod.ts";
-import { forgetListener } from "../../../src/client/environment.ts";
+import { forgetListener } from "../../../src/client/internals.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import { makeIntegerParser, parseWaitMs } from "../operands.ts";

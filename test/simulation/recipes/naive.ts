@@ -1,5 +1,5 @@
 /** Locks with common mistakes, to test that the checkers find them. */
-import { environmentOf } from "../../../src/client/environment.ts";
+import { environmentOf } from "../../../src/client/internals.ts";
 import {
   BadVersionError,
   ConnectionLossError,

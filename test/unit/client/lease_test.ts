@@ -1,6 +1,6 @@
 /** Until when a client knows its session to live, and the clock that this is told in. */
 import { expect, test } from "bun:test";
-import { environmentOf } from "../../../src/client/environment.ts";
+import { environmentOf } from "../../../src/client/internals.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
 import { FakeWorld, replyFrame } from "../../kit/scripted_servers.ts";

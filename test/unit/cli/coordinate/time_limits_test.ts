@@ -5,7 +5,7 @@ import { loadCommands } from "../../../../cli/command_table.ts";
 import * as sessions from "../../../../cli/lib/kit/connect/client_session.ts";
 import * as commands from "../../../../cli/lib/kit/process/child_command.ts";
 import { HeldRun } from "../../../../cli/lib/kit/process/held_command.ts";
-import { environmentOf } from "../../../../src/client/environment.ts";
+import { environmentOf } from "../../../../src/client/internals.ts";
 import { Mutex } from "../../../../src/recipes/mod.ts";
 import type { ManualClock } from "../../../kit/manual_clock.ts";
 import { collectPrinted } from "../../../kit/printed.ts";
