@@ -8,7 +8,7 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import type { ServerEvidence } from "../../cli/lib/servers/server_evidence.ts";
 import { changesFromApache, planUpgrade } from "../../cli/monitor/upgrade_check/plan.ts";
@@ -131,7 +131,7 @@ test("the files of a member do not show that its ensemble has Apache servers", a
 /** @param name A file in test/unit/tls/stores. */
 function configureKeyStore(name: string) {
   const conf = makeTempDir();
-  const store = join(conf, name);
+  const store = join(makeTempDir(), name);
   copyFileSync(locateStore(name), store);
   writeFileSync(
     join(conf, "zoo.cfg"),
@@ -150,17 +150,28 @@ test("a key store with which the server would not start is an obstacle", async (
   });
 });
 
+test("a missing key store with a relative path gets advice on the working directory", async () => {
+  const conf = makeTempDir();
+  writeFileSync(
+    join(conf, "zoo.cfg"),
+    `dataDir=${conf}\nsecureClientPort=2281\nssl.clientAuth=none\nssl.keyStore.location=plain.pem\n`,
+  );
+  expect((await check(conf)).plan.obstacles[0].advice).toContain("in the server's working directory");
+  expect((await startZoon(["upgrade-check", conf], { cwd: locateStore(".") }).ended).code).toBe(0);
+});
+
 const isRoot = process.getuid?.() === 0;
 
 test.skipIf(isRoot && Bun.which("setpriv") === null)(
   "a key store that this user may not read is unchecked",
   () => {
     const { conf, store } = configureKeyStore("plain.pem");
-    chmodSync(store, 0);
     const unprivileged = isRoot ? ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] : [];
-    expect(runProcessSync([...unprivileged, zoonBinary, "upgrade-check", conf])).toMatchObject({
-      code: 0,
-      out: expect.stringContaining(`Not checked:\n  ${store}: `),
-    });
+    for (const denied of [store, dirname(store)]) {
+      chmodSync(denied, 0);
+      const result = runProcessSync([...unprivileged, zoonBinary, "upgrade-check", conf]);
+      chmodSync(denied, 0o700);
+      expect(result).toMatchObject({ code: 0, out: expect.stringContaining(`Not checked:\n  ${store}: `) });
+    }
   },
 );

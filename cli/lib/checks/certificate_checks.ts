@@ -1,3 +1,4 @@
+import { isAbsolute } from "node:path";
 import { type Logger, silentLogger } from "../../../src/base/log.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
@@ -40,7 +41,15 @@ export async function checkCertificates(
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       for (const { where, rule } of error.problems) {
-        add("error", rule, "correct the file or that line; otherwise the server will not start", where);
+        const first = rule.includes("ENOENT") && !isAbsolute(where)
+          ? "the path is relative, so run this command in the server's working directory. If you did, "
+          : "";
+        add(
+          "error",
+          rule,
+          `${first}correct the file or that line; otherwise the server will not start`,
+          where,
+        );
       }
     }
   }

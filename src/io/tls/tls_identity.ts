@@ -237,9 +237,14 @@ export class TlsIdentity {
   #readFileStamps(): string {
     const { keyStore, trustStore, revokedPath } = this.#config;
     const stores = [keyStore, trustStore].flatMap((store) => [store?.path, store?.passwordPath]);
-    return [...stores, revokedPath].map((path) => {
-      const found = path === undefined ? undefined : statSync(path, { throwIfNoEntry: false });
-      return found === undefined ? "" : `${found.ino} ${found.mtimeMs} ${found.size}`;
+    return [...stores, revokedPath].filter((path) => path !== undefined).map((path) => {
+      try {
+        const { ino, mtimeMs, size } = statSync(path);
+        return `${ino} ${mtimeMs} ${size}`;
+      } catch {
+        // Loading the file reports the cause.
+        return "";
+      }
     }).join();
   }
 }
