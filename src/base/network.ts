@@ -8,6 +8,8 @@ export interface Socket {
   readonly remotePort: number;
   /** The client's certificate in DER, which TLS has checked; absent without one. */
   readonly certificate?: Uint8Array;
+  /** True if the peer has ended its half. Bytes that had to wait may be delivered after that. */
+  readonly hasPeerEnded?: boolean;
   /**
    * Sends bytes. The caller may reuse their memory at once.
    *

@@ -318,6 +318,8 @@ export class Connection
       this.host.admission.onBadConnectRequest(this);
       return this.close();
     }
+    // This client has given up, and may have resumed its session on another connection, which must keep it.
+    if (this.socket.hasPeerEnded && request.sessionId !== noSession) return this.close();
     this.#phase = "connecting";
     this.#connectRequest = request;
     this.host.onConnectRequest(this, request);

@@ -65,6 +65,7 @@ export class BunSocket implements Socket, RawEvents {
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly certificate?: Uint8Array;
+  hasPeerEnded = false;
   readonly #raw: RawSocket;
   readonly #isTlsClient: boolean;
   #events: SocketEvents | null = null;
@@ -75,7 +76,6 @@ export class BunSocket implements Socket, RawEvents {
   #ending = false;
   /** The peer had all data when the FIN was sent. Only the FIN and TLS's close_notify can be undelivered. */
   #wasDeliveredAtFin = false;
-  #peerEnded = false;
   #destroying = false;
   #closed = false;
   #linger: ReturnType<typeof setTimeout> | null = null;
@@ -240,7 +240,7 @@ export class BunSocket implements Socket, RawEvents {
    * its reply.
    */
   onRawEnd(): void {
-    this.#peerEnded = true;
+    this.hasPeerEnded = true;
     peerEnded.push(() => {
       if (this.#events?.answersLater !== true) this.end();
     });
@@ -265,7 +265,7 @@ export class BunSocket implements Socket, RawEvents {
 
   #sendFin(): void {
     // The peer sends nothing more, so closing cannot cause a reset.
-    if (this.#peerEnded) {
+    if (this.hasPeerEnded) {
       this.#raw.end();
       return;
     }

@@ -17,6 +17,11 @@ const clientHandshakesMax = 2000;
  * The same for servers. At the limit, the oldest is closed: a real server needs little time, and must get in.
  */
 const peerHandshakesMax = 256;
+/**
+ * The socket is paused if more bytes than this arrive while the certificate's names are looked up. Up to here
+ * it is read, so that the end of a client that has given up is seen.
+ */
+const earlyBytesMax = 4096;
 /** Failed handshakes are logged at most this often, in ms. */
 const logEveryMs = 1000;
 /** The first byte of a TLS connection: a handshake record. */
@@ -69,7 +74,7 @@ export interface TlsGateOptions extends TlsPorts {
  * Takes the connections of a port with TLS:
  *
  * 1. The first byte shows whether the peer speaks TLS. If not, it is refused, unless TLS is optional.
- * 2. After the handshake, the peer's certificate is checked. The socket is paused while names are looked up.
+ * 2. After the handshake, the peer's certificate is checked. What the peer sends meanwhile has to wait.
  * 3. Only then the server gets the connection (`accept`).
  */
 export class TlsGate {
@@ -124,10 +129,14 @@ export class TlsGate {
             ? "the connection closed during the handshake"
             : "the other server ended the handshake: its log says why",
         );
-      // A paused socket still delivers what Bun has already read, and that can include the peer's end.
       const early: Uint8Array[] = [];
+      let earlyBytes = 0;
       let hasEnded = false;
-      const waiting = makePendingSocketHandlers((text) => early.push(text), onEnd);
+      const waiting = makePendingSocketHandlers((text) => {
+        early.push(text);
+        earlyBytes += text.length;
+        if (earlyBytes > earlyBytesMax) tls!.pause();
+      }, onEnd);
       tls = upgradeToTls(raw, {
         tls: identity.options,
         isServer: true,
@@ -143,19 +152,20 @@ export class TlsGate {
               if (!this.#pending.has(handshake)) return;
               if (problem !== undefined) return refuse(problem);
               done();
+              if (earlyBytes > earlyBytesMax) socket.resume();
               const peer = { certificate, isClient: peers === undefined };
               const opened = BunSocket.open(socket, address, port, accept, peer);
               identity.watch(opened);
-              for (const text of early.splice(0)) opened.onRawData(text);
               if (hasEnded) opened.onRawEnd();
+              for (const text of early.splice(0)) opened.onRawData(text);
             };
             // Without `clientAuth=need` a caller may have no certificate.
             const problem = identity.findPeerProblem(this.#other, certificate, error) ??
               (certificate && this.#findCallerProblem(certificate, address));
             if (!(problem instanceof Promise)) return judge(problem);
-            waiting.onRawEnd = () => hasEnded = true;
-            socket.pause();
-            void problem.finally(() => socket.resume()).then(judge);
+            // A client may end its half after a four-letter word, and still wait for the answer.
+            if (peers === undefined) waiting.onRawEnd = () => hasEnded = true;
+            void problem.then(judge);
           },
         },
       });

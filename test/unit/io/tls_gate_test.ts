@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { connect as connectTls, type ConnectionOptions } from "node:tls";
 import { X509Certificate } from "node:crypto";
-import { appendFileSync, cpSync, readFileSync } from "node:fs";
+import { appendFileSync, cpSync, readFileSync, symlinkSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { LogFields } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -50,6 +50,8 @@ afterEach(() => {
 async function serveEcho(config: TlsConfig, use: TlsUse = "required") {
   const served: (string | undefined)[] = [];
   const refused: LogFields[] = [];
+  /** Bytes that were passed on when their client was known to have ended. */
+  const late: string[] = [];
   const logger = {
     ...silentLogger,
     warn: (_message: string, fields: LogFields = {}) => void refused.push(fields),
@@ -61,13 +63,17 @@ async function serveEcho(config: TlsConfig, use: TlsUse = "required") {
     0,
     (socket) => {
       served.push(socket.certificate && readSubject(socket.certificate));
-      return { onData: (bytes) => void socket.write(bytes), onDrain() {}, onClose() {} };
+      const onData = (bytes: Uint8Array) => {
+        if (socket.hasPeerEnded) late.push(Buffer.from(bytes).toString());
+        socket.write(bytes);
+      };
+      return { onData, onDrain() {}, onClose() {} };
     },
     undefined,
     use,
   );
   listeners.push(listener);
-  return { port: listener.port, identity, served, refused, counts: network.handshakes };
+  return { port: listener.port, identity, served, refused, late, counts: network.handshakes };
 }
 
 /** Sends a text and half-closes. @returns All that comes back until the end. */
@@ -196,9 +202,12 @@ describe("a port with TLS", () => {
       });
 
       test("keeps the client's end for later", async () => {
-        const { port, endLookup, refused } = await serveWithLookup();
-        const [reply] = await Promise.all([exchange(port, "ruok", client), endLookup()]);
-        expect([reply, refused]).toEqual(["ruok", []]);
+        using ends = spyOn(socketHandlers, "end");
+        const { port, endLookup, refused, late } = await serveWithLookup();
+        const reply = exchange(port, "ruok", client);
+        await until("the client's end", () => ends.mock.calls.length > 0);
+        await endLookup();
+        expect([await reply, refused, late.at(-1)]).toEqual(["ruok", [], "ruok"]);
       });
 
       test("passes nothing on if the name turns out wrong", async () => {
@@ -327,6 +336,19 @@ describe("a server's certificate", () => {
     cpSync(locateStore("client.pem"), path);
     await Bun.sleep(1100);
     expect(identity.options).not.toBe(first);
+  });
+
+  test("stays in use if its directory cannot be searched any more", () => {
+    using now = spyOn(performance, "now");
+    now.mockReturnValue(0);
+    const link = join(makeTempDir(), "stores");
+    symlinkSync(locateStore("."), link);
+    const identity = new TlsIdentity(configOf({ keyStore: file(join(link, "plain.pem")) }), silentLogger);
+    const { options } = identity;
+    unlinkSync(link);
+    symlinkSync(link, link);
+    now.mockReturnValue(1000);
+    expect(identity.options).toBe(options);
   });
 
   test.each(["keyStore", "trustStore"] as const)(

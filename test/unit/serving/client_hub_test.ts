@@ -79,6 +79,18 @@ describe("a session", () => {
     expect(owner.destroyed || owner.ended).toBe(false);
   });
 
+  test("stays on its connection if a client that has given up asks for it late", () => {
+    const bench = new HubBench();
+    const owner = bench.open();
+    owner.connect();
+    bench.settle();
+    const { sessionId } = connectAnswer(owner.takeFrames()[0]);
+    const late = Object.assign(bench.open(), { hasPeerEnded: true });
+    late.connect({ sessionId, password: sessionPassword(sessionId) });
+    bench.settle();
+    expect([owner.ended, late.ended, late.takeFrames()]).toEqual([false, true, []]);
+  });
+
   test("that its client continues at another server takes no writes here any more", () => {
     const bench = new HubBench();
     const earlier = bench.session();
