@@ -47,7 +47,7 @@ afterEach(() => {
 });
 
 /** An echo on a port with TLS, which notes whom it served and whom it refused. */
-async function serveEcho(config: TlsConfig, use: TlsUse = "required") {
+async function serveEcho(config: TlsConfig, use: TlsUse = "required", peers?: TlsGateOptions["peers"]) {
   const served: (string | undefined)[] = [];
   const refused: LogFields[] = [];
   /** Bytes that were passed on when their client was known to have ended. */
@@ -57,7 +57,9 @@ async function serveEcho(config: TlsConfig, use: TlsUse = "required") {
     warn: (_message: string, fields: LogFields = {}) => void refused.push(fields),
   };
   const identity = new TlsIdentity(config, logger);
-  const network = new BunNetwork({ tls: { identity, logger, checksClientHosts: config.checksClientHosts } });
+  const network = new BunNetwork({
+    tls: { identity, logger, peers, checksClientHosts: config.checksClientHosts },
+  });
   const listener = await network.listen(
     "127.0.0.1",
     0,
@@ -201,6 +203,17 @@ describe("a port with TLS", () => {
         expect(earlyBytes).toBeLessThan(1_100_000);
       });
 
+      test.each([4096, 4097])("keeps %d bytes, and reads on afterwards", async (size) => {
+        const { port, endLookup } = await serveWithLookup();
+        const socket = connectTls({ host: "127.0.0.1", port, ca: pem("ca.pem"), ...client });
+        let echoed = 0;
+        socket.on("data", (part) => echoed += part.length).write("x".repeat(size));
+        await endLookup();
+        await until("the first echo", () => echoed === size);
+        await once(socket.end("more"), "close");
+        expect(echoed).toBe(size + 4);
+      });
+
       test("keeps the client's end for later", async () => {
         using ends = spyOn(socketHandlers, "end");
         const { port, endLookup, refused, late } = await serveWithLookup();
@@ -218,6 +231,13 @@ describe("a port with TLS", () => {
       });
     },
   );
+
+  test("refuses a server that ends its connection during the lookup of its name", async () => {
+    const peers = { findCallerProblem: () => new Promise(() => {}) };
+    const { port, refused } = await serveEcho(configOf(), "required", peers as never);
+    await exchange(port, "hello", client);
+    expect(refused[0].reason).toBe("the other server ended the handshake: its log says why");
+  });
 
   test("does not count the refusal of a probe, unless that shows a certificate", async () => {
     const { port, served, counts } = await serveEcho(configOf());
