@@ -1,4 +1,6 @@
+import { randomBytes } from "node:crypto";
 import { chmodSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, format } from "node:path";
 
 /**
  * Puts a new file in the place of `path`. Readers never see a part of it, and after a failure the earlier
@@ -11,10 +13,9 @@ export function writeAtomically(
   content: string | Uint8Array,
   { mode = 0o666, ignoresUmask = false } = {},
 ): void {
-  const partial = `${path}.${process.pid}.part`;
+  // The file's own name may be as long as the system allows, so nothing is appended to it.
+  const partial = format({ dir: dirname(path), base: `zoon-${randomBytes(6).toString("hex")}.part` });
   try {
-    // A killed process with the same id may have left one, as happens in containers.
-    rmSync(partial, { force: true });
     writeFileSync(partial, content, { mode, flag: "wx", flush: true });
     if (ignoresUmask) chmodSync(partial, mode);
     renameSync(partial, path);
