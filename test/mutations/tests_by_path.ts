@@ -69,7 +69,8 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
     "test/e2e/https_test.ts",
   ],
   "src/io/workers/": ["test/e2e/workers_test.ts"],
-  "src/io/gssapi": ["test/unit/protocol/sasl/gssapi_test.ts"],
+  // Only test/interop/kerberos_*_test.ts reach it, and they download their KDC: try its mutants by hand.
+  "src/io/gssapi": [],
   "src/io/kerberos_": ioTests("kerberos"),
   "src/io/": ["test/unit/io/", "test/e2e/binary_test.ts"],
   "src/pipeline/plain_multi": unitFiles("replication/translated_writes"),

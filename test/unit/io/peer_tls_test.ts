@@ -203,6 +203,30 @@ describe("two servers with TLS", () => {
     ]);
   });
 
+  test("keep each reason of an address, and renew a known one also when there is no more room", () => {
+    using now = spyOn(performance, "now").mockReturnValue(0);
+    const failures = new FailedHandshakes();
+    for (const reason of "abcdefgh") expect(failures.record("10.0.0.1", reason)).toBe(true);
+    now.mockReturnValue(5000);
+    expect(failures.record("10.0.0.1", "c")).toBe(false);
+    now.mockReturnValue(10_000);
+    expect(failures.recent).toEqual([{ address: "10.0.0.1", reason: "c" }]);
+  });
+
+  test("do not report a handshake in which the dialled server showed no certificate", async () => {
+    const { network } = server();
+    // It sends back what it gets.
+    const { port } = await listen(plain);
+    expect(await problem(say(network, port))).not.toBe("none");
+    expect(network.failedHandshakes).toEqual([]);
+  });
+
+  test("with clientAuth=none still check the host in their own certificate", async () => {
+    const identities = new PeerIdentities(configOf({ clientAuth: "none" }), silentLogger);
+    const found = await identities.findProblem(["elsewhere"], () => Promise.resolve([]));
+    expect(found?.reason).toContain("elsewhere");
+  });
+
   test.each(
     [["none", undefined], ["want", "client authentication"], ["need", "client authentication"]] as const,
   )(

@@ -167,6 +167,18 @@ describe("a port with TLS", () => {
     expect([served, refused.length, counts.failed]).toEqual([[], 1, 1]);
   });
 
+  test("counts a connection in plain text once, also if it stays until the time for a handshake is over", async () => {
+    const { port, counts } = await serveEcho(configOf());
+    using timers = spyOn(globalThis, "setTimeout");
+    const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true }).on("error", () => {}).resume();
+    socket.write("ruok");
+    await once(socket, "end");
+    const [endHandshake] = timers.mock.calls.find(([, ms]) => ms === 10_000)!;
+    endHandshake();
+    socket.destroy();
+    expect(counts).toEqual({ pending: 0, failed: 1, exceeded: 0 });
+  });
+
   test.each(["TLSv1.2", "TLSv1.3"] as const)(
     "resumes no session with %s, since its certificate may have expired",
     async (version) => {
@@ -273,10 +285,14 @@ describe("a port with TLS", () => {
   );
 
   test("refuses a server that ends its connection during the lookup of its name", async () => {
-    const peers = { findCallerProblem: () => new Promise(() => {}) };
-    const { port, refused } = await serveEcho(configOf(), "required", peers as never);
+    const lookup = Promise.withResolvers<undefined>();
+    const peers = { findCallerProblem: () => lookup.promise };
+    const { port, refused, served } = await serveEcho(configOf(), "required", peers as never);
     await exchange(port, "hello", client);
     expect(refused[0].reason).toBe("the other server ended the handshake: its log says why");
+    lookup.resolve(undefined);
+    await new Promise(setImmediate);
+    expect(served).toEqual([]);
   });
 
   test("does not count the refusal of a probe, unless that shows a certificate", async () => {
@@ -396,6 +412,13 @@ describe("two trusted authorities with the same name", () => {
     expect(await ask("")).toEqual([["", "hello"], [
       expect.stringContaining(`failure. The likely cause: ${cause}`),
     ]]);
+  });
+
+  test("are not named for another error, nor by a server that trusts only one", () => {
+    const explain = (changes: Partial<TlsConfig>, error: string) =>
+      new TlsIdentity(configOf(changes), silentLogger).explainSharedNames(new Error(error));
+    expect(explain({ trustStore }, "certificate has expired")).toBe("");
+    expect(explain({}, "certificate signature failure")).toBe("");
   });
 
   test.each([["twin_old.pem", 1], ["twin_old_key_id.pem", 0], ["plain.pem", 0]])(

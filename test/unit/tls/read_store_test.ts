@@ -47,6 +47,17 @@ describe("a key store", () => {
       expect(names(found)).toEqual([...trusted]);
     });
   }
+
+  test("keeps a key encrypted if it decrypts to other bytes, as one with another password can", () => {
+    const keyBytes = createPrivateKey(read("go.p12").keys[0].key).export({ type: "pkcs8", format: "der" });
+    const decrypt: StoreCrypto["decrypt"] = (...inputs) => {
+      const bytes = storeCrypto.decrypt(...inputs);
+      return keyBytes.equals(bytes) ? Uint8Array.of(0x30, 0, 1, 2) : bytes;
+    };
+    expect(readStore(bytesOf("go.p12"), "changeit", { ...storeCrypto, decrypt }).keys).toMatchObject([
+      { key: expect.stringContaining("ENCRYPTED PRIVATE KEY"), passphrase: "changeit" },
+    ]);
+  });
 });
 
 describe("a trust store", () => {
