@@ -16,9 +16,15 @@ afterEach(() => {
   setSystemTime();
 });
 
+interface FakeThread extends EventTarget {
+  readonly cache: string;
+  onmessage?: (event: { data: object }) => void;
+  onerror?: (event: { message: string }) => void;
+}
+
 describe("the ticket for another server", () => {
   /** Threads that wait for the KDC. */
-  let threads: { cache: string; onmessage?: (event: { data: object }) => void }[];
+  let threads: FakeThread[];
   let used: string[], destroyed: string[], lines: string[];
   let tickets: ReturnType<typeof createPeerTickets>;
   const startMs = Date.UTC(2030, 0);
@@ -27,7 +33,7 @@ describe("the ticket for another server", () => {
     [threads, used, destroyed, lines] = [[], [], [], []];
     setSystemTime(startMs);
     spyOn(globalThis, "Worker").mockImplementation(function (_file: string, { argv }: { argv: string[] }) {
-      threads.push({ ...JSON.parse(argv[1]), unref() {}, addEventListener() {} });
+      threads.push(Object.assign(new EventTarget(), JSON.parse(argv[1]), { unref() {} }));
       return threads.at(-1);
     } as never);
     spyOn(gssapi, "destroyCache").mockImplementation((cache) => void destroyed.push(cache));
@@ -99,6 +105,17 @@ describe("the ticket for another server", () => {
       expect(used).toEqual([]);
     },
   );
+
+  test.each([
+    ["no memory", (thread: FakeThread) => thread.onerror!({ message: "no memory" })],
+    ["has exited", (thread: FakeThread) => thread.dispatchEvent(new Event("close"))],
+  ])("is asked for again after its thread has ended without an answer: %s", async (reason, end) => {
+    const login = logIn().catch((error: Error) => error.message);
+    end(threads[0]);
+    expect(await login).toContain(reason);
+    expect(asksAt(30)).toBe(true);
+    expect(threads[1]).toMatchObject({ target: "b", principal: "a", keyTab: "/k" });
+  });
 });
 
 describe("a server's start", () => {
@@ -126,6 +143,13 @@ describe("a server's start", () => {
     expect(prepare(jaas + file)).toEqual({ variables: {}, notices: [] });
     process.env.KRB5_CONFIG = "/other";
     expect(prepare(jaas + file).notices).toMatchObject([{ fields: { reason: "KRB5_CONFIG names /other" } }]);
+  });
+
+  test("warns of a krb5.conf that does not exist, and does not use it", () => {
+    delete process.env.KRB5_CONFIG;
+    const { variables, notices } = prepare(`${jaas}java.security.krb5.conf=/no/such/file`);
+    expect(variables).not.toHaveProperty("KRB5_CONFIG");
+    expect(notices).toMatchObject([{ fields: { reason: "/no/such/file does not exist" } }]);
   });
 
   test("puts the replay cache into memory, or into dataDir if that takes no writes", () => {
