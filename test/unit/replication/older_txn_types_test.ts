@@ -1,7 +1,8 @@
 /** Txns and forwarded requests take the oldest form that does the job, so that each Apache applies them. */
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
+import { listOpCodes, multi } from "../../../src/pipeline/ops/multi.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { readMultiHeader } from "../../../src/protocol/multi_header.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -55,6 +56,18 @@ describe("create2", () => {
       return readLastTypes(bench)[0];
     };
     expect([true, false].map(typeOfTxn)).toEqual([OpCode.create2, OpCode.create]);
+  });
+
+  test("is a plain create in a multi that a follower forwards", () => {
+    const bench = new LearnerBench();
+    const client = bench.follower.session();
+    bench.settle();
+    let codes: number[] = [];
+    spyOn(bench.leader.role, "submitForwarded")
+      .mockImplementation(({ body }) => void (codes = listOpCodes(multi, body)));
+    client.request(1, OpCode.multi, multiBody(...parts));
+    bench.deliver();
+    expect(codes).toEqual([OpCode.create, OpCode.create, OpCode.setData]);
   });
 
   test.each(["leader", "follower"] as const)("gets the Stat as of its operation from a %s", (server) => {
