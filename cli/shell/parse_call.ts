@@ -1,4 +1,4 @@
-import { findClosestWord } from "../../src/base/nearest.ts";
+import { findClosestWord, findMisspeltFlag } from "../../src/base/nearest.ts";
 import { type CliError, wrongUsage } from "../lib/kit/errors.ts";
 import { findSwallowedFlag, findTextWarning, findTimeWarning } from "../lib/kit/value_warnings.ts";
 import { decodeBase64 } from "./operands.ts";
@@ -83,7 +83,9 @@ export function parseCall(
   const call = new Arguments(flags, checked, data, json, usesStat, pending.map(({ text }) => text));
   // `check` needs no real path or data, so it can run even if those operands are placeholders.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
-  if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
+  if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) {
+    command.check?.(call, placed);
+  }
   const warnings = command.findWarnings?.(call, words) ?? [];
   for (let at = 0; at < placed.length; at++) {
     for (const warning of findOperandWarnings(command, at, placed[at], context)) warnings.push(warning);
@@ -258,7 +260,18 @@ function findValueWarnings(
   if (spec?.name === "time" && !word.isPending) {
     warnings.push(findTimeWarning(command.name, word.text, spec.check!(word)));
   }
+  warnings.push(findOverriddenFlags(command, call));
   return warnings.filter((each) => each !== undefined);
+}
+
+function findOverriddenFlags({ overrides, flags }: ShellCommand, call: Call): string | undefined {
+  if (overrides === undefined) return undefined;
+  const isGiven = (name: string) => name === "json" ? call.json : call.flags[name] === true;
+  const show = (name: string) => flags[name]?.short === undefined ? `--${name}` : `-${flags[name].short}`;
+  const winner = Object.keys(overrides).find(isGiven);
+  const ignored = winner === undefined ? [] : overrides[winner]!.filter(isGiven).map(show);
+  if (ignored.length === 0) return undefined;
+  return `${ignored.join(" and ")} ${ignored.length === 1 ? "has" : "have"} no effect with ${show(winner!)}`;
 }
 
 /** @returns The definition of the next operand. @param hasFile True if `--file` replaces the data operand. */
@@ -464,7 +477,8 @@ function helpWithOperandsError({ name, operands }: ShellCommand, words: readonly
 }
 
 function throwUnknownFlag(command: ShellCommand, text: string): never {
-  const near = text.length > 2 ? findClosestWord(text, listFlagNames(command)) : null;
+  const findNear = text.startsWith("--") ? findMisspeltFlag : findClosestWord;
+  const near = text.length > 2 ? findNear(text, listFlagNames(command)) : null;
   let advice = near === null ? "" : `; did you mean ${near}?`;
   if (shellFlags.test(text)) {
     advice = `; flags of the shell come first: zoon shell ${text.split("=")[0]} … ${command.name} …`;

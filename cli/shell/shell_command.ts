@@ -291,8 +291,18 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    * What it does between `begin` and `commit`: become a step, or run at once. Absent: it is refused there.
    */
   readonly inTransaction?: StepSpec<F> | "runs";
-  /** Finds flags and operands that do not go together, before anything is sent. @throws {CliError} */
-  check?(call: Call<F>): void;
+  /**
+   * By flag: the other flags that have no effect beside it, and so get a warning. Only the first of these
+   * entries whose flag is given counts.
+   */
+  readonly overrides?: { readonly [K in keyof F | "json"]?: readonly (keyof F & string)[] };
+  /**
+   * Finds flags and operands that do not go together, before anything is sent.
+   *
+   * @param typed The operands before their paths were made absolute.
+   * @throws {CliError}
+   */
+  check?(call: Call<F>, typed: readonly Word[]): void;
   /** @returns Warnings about words that may not be read as the user intended. */
   findWarnings?(call: Call<F>, words: readonly Word[]): string[];
   /**

@@ -17,6 +17,25 @@ export function findClosestWord(word: string, candidates: Iterable<string>): str
   return best ?? findFirstWithPrefix(lower, candidates);
 }
 
+/**
+ * Finds the long flag that a word is a misspelling or the start of. Flags are short words, so this is
+ * stricter than {@link findClosestWord}: `--port` is not `--cert`, and `--max` is not `--mix`.
+ */
+export function findMisspeltFlag(word: string, flags: readonly string[]): string | null {
+  const squeeze = (text: string) => text.toLowerCase().replace(/=.*|[-_]/gs, "");
+  const sort = (text: string) => [...text].sort().join("");
+  const typed = squeeze(word);
+  const isMisspelling = (flag: string) => {
+    const name = squeeze(flag);
+    if (typed.length <= 3 && name.length <= 3) return sort(typed) === sort(name);
+    if (typed.length < 6 && typed[0] !== name[0]) return false;
+    return editDistance(typed, name) <= (/[a-z]{8}/i.test(word) && /[a-z]{8}/.test(flag) ? 2 : 1);
+  };
+  const long = flags.filter((flag) => flag.startsWith("--"));
+  return long.find((flag) => squeeze(flag) === typed) ?? long.find(isMisspelling) ??
+    long.find((flag) => typed.length >= 3 && squeeze(flag).startsWith(typed)) ?? null;
+}
+
 function findFirstWithPrefix(lower: string, candidates: Iterable<string>): string | null {
   if (lower.length < 3) return null;
   for (const candidate of candidates) {

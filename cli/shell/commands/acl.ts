@@ -51,6 +51,7 @@ export const setAclCommand = defineCommand({
   details: "The acl is a comma-separated list of scheme:id:perms; perms are letters from cdrwa. " +
     "auth::cdrwa stands for all ids of this session.",
   examples: ["setAcl /a world:anyone:r", "setAcl -R /a auth::cdrwa,world:anyone:r"],
+  overrides: { recursive: ["stat"] },
   check(call) {
     if (parseAcl(call.text(1)).acl.length > 0) return;
     const path = call.text(0);

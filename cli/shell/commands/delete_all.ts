@@ -1,11 +1,16 @@
-import { NoNodeError } from "../../../mod.ts";
-import { type CliError, failure, interrupted } from "../../lib/kit/errors.ts";
+import { ErrorCode, NoAuthError, NoNodeError } from "../../../mod.ts";
+import { createZkError } from "../../../src/client/errors.ts";
+import { childPath } from "../../../src/protocol/path.ts";
+import { type CliError, failure, interrupted, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
+import { showText } from "../../lib/kit/text/show.ts";
 import { deleteSubtree } from "../../lib/subtrees/subtree_delete.ts";
 import { walk } from "../../lib/subtrees/walk.ts";
 import { ifExistsFlag, makeIntegerParser } from "../operands.ts";
+import { describeOperator } from "../script/word_warnings.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
+import type { Word } from "../words.ts";
 import { printDryRunNotice } from "./plan_report.ts";
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { dropNestedPaths } from "../../lib/subtrees/nested_paths.ts";
@@ -29,12 +34,15 @@ export const deleteAllCommand = defineCommand({
   },
   operands: [{ name: "path", kind: "path", repeats: true }],
   details: "Without -b, each transaction deletes up to 1000 znodes. " +
-    "If one of several paths does not exist, the others are deleted, and the exit code is 1.",
+    "If one of several paths does not exist, the exit code is 1. A script deletes the others; " +
+    "at the prompt, nothing is deleted.",
   examples: ["deleteall /a", "deleteall --dry-run /a /b", "deleteall --if-exists /a"],
+  check: ({ operands }, typed) => refuseMisreadPaths(operands, typed),
   async run(call, shell): Promise<Answer> {
     const paths = call.operands.map(({ text }) => text);
     const isDry = call.flags["dry-run"];
     if (paths.includes("/") && shell.client.chroot === "") throw rootDeletionError();
+    if (shell.isPrompt && paths.length > 1 && !call.flags["if-exists"]) await requireAll(paths, shell);
     if (isDry) printDryRunNotice(shell);
     const done: { path: string; deleted: number }[] = [];
     const missing: string[] = [];
@@ -68,6 +76,47 @@ export const deleteAllCommand = defineCommand({
     };
   },
 });
+
+/**
+ * After a `cd`, every word is a valid path. So what was meant as a second command, as a flag or as the end of
+ * a path would name more subtrees. @throws {CliError}
+ */
+function refuseMisreadPaths(operands: readonly Word[], typed: readonly Word[]): void {
+  if (typed.length === 1) return;
+  const refuse = (problem: string) =>
+    wrongUsage(
+      `${problem}\nNothing was deleted. If these are the names of znodes, put them in single quotes`,
+    );
+  for (const [at, { bare, source: { unquoted } }] of typed.entries()) {
+    const operator = /[;|&<>]/.exec(unquoted)?.[0];
+    if (operator !== undefined) throw refuse(describeOperator(operator));
+    if (/^[\u2010-\u2015\u2212]/.test(bare)) {
+      throw refuse(`${showText(bare)} is not a flag, since it begins with a long dash; type - or --`);
+    }
+    const [parent, path] = [operands[at - 1]?.text, operands[at].text];
+    if (typed[at - 1]?.source.unquoted.endsWith("/") && path === childPath(parent, bare.replace(/\/$/, ""))) {
+      throw refuse(`The space before ${showText(bare)} would delete all of ${showText(parent)}`);
+    }
+  }
+}
+
+/** A missing path is the sign of a mistyped line, whose other paths may be wrong, too. @throws {CliError} */
+async function requireAll(paths: readonly string[], { client }: Shell): Promise<void> {
+  // A znode that may not be read can still be deleted.
+  const stats = await Promise.all(paths.map((path) =>
+    client.exists(path).catch((error: unknown) => {
+      if (!(error instanceof NoAuthError)) throw error;
+    })
+  ));
+  const missing = paths.filter((_, at) => stats[at] === null);
+  if (missing.length === 0) return;
+  throw failure("Nothing was deleted. To delete the paths that exist, add --if-exists", {
+    code: "NONODE",
+    path: missing[0],
+    sentence: missing.map((path) => formatZkError(createZkError(ErrorCode.noNode, { op: "exists", path })))
+      .join("\n"),
+  });
+}
 
 /** @returns The number of deleted znodes. */
 function deleteOneSubtree(path: string, batch: number | undefined, shell: Shell): Promise<number> {

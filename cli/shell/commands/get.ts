@@ -1,4 +1,4 @@
-import { type Answer, type Call, defineCommand } from "../shell_command.ts";
+import { type Answer, defineCommand } from "../shell_command.ts";
 import { encodeDataForJson } from "../operands.ts";
 import { hexDump, showData, toBase64 } from "../../lib/kit/text/show.ts";
 import { formatStat, statToJson } from "../stat_text.ts";
@@ -23,11 +23,10 @@ export const getCommand = defineCommand({
     "double quotes. -b, -x, --raw and --json print it exactly. A znode without data prints null.",
   examples: ["get /a", "get -s -w /a", "get -x /a", "get --raw /tls/cert"],
   keeps: "data",
-  sendsAtOnce: (call) => !setsWatch(call) && describeIgnoredFlags(call) === null,
+  // The JSON includes the Stat.
+  overrides: { json: ["raw", "base64", "hex"], raw: ["stat", "base64", "hex"], hex: ["base64"] },
+  sendsAtOnce: (call) => !setsWatch(call),
   async run(call, shell): Promise<Answer> {
-    // This warning does not fail --strict: the output is right, and scripts rely on it.
-    const ignored = describeIgnoredFlags(call);
-    if (ignored !== null) shell.warn(ignored);
     const path = call.text(0);
     const { data, stat } = await shell.client.getData(path, { watch: makeWatchListener(call, shell) });
     const show = call.flags.hex ? hexDump : call.flags.base64 ? toBase64 : showData;
@@ -41,12 +40,3 @@ export const getCommand = defineCommand({
     };
   },
 });
-
-/** `--json` and `--raw` each have one form. That of `--json` includes the Stat. */
-function describeIgnoredFlags({ flags: { stat, base64, hex, raw }, json }: Call): string | null {
-  if (!json && !raw) return null;
-  const ignored = [json ? raw && "--raw" : stat && "-s", base64 && "-b", hex && "-x"].filter(Boolean);
-  if (ignored.length === 0) return null;
-  const verb = ignored.length === 1 ? "has" : "have";
-  return `${ignored.join(" and ")} ${verb} no effect with ${json ? "--json" : "--raw"}`;
-}

@@ -38,6 +38,7 @@ export const lsCommand = defineCommand({
   details: "Names are printed in columns on a terminal, and as [a, b] in a pipe. " +
     "On Apache's servers, -l shows containers and TTL znodes as persistent: they do not report these kinds.",
   examples: ["ls /", "ls -l /a", "ls -s -w /a", "ls -R /a"],
+  overrides: { recursive: ["stat"], json: ["lines"] },
   check({ flags }) {
     if (flags.long && flags.recursive) {
       throw wrongUsage("-l cannot be combined with -R; du shows the sizes in a subtree");

@@ -77,6 +77,7 @@ describe("a warning", () => {
     ["echo a > file", "> stays"],
     ["create /a/{x,y}", "{x,y} is not expanded"],
     ["deleteall --if-exists /a/*", "not a pattern"],
+    ["set /a <DIR/missing", "< stays as it is"],
     ["find /a -name 'b*' -delete", "-delete is read as -d elete"],
     ["find /a -depth", "-depth is read as -d epth"],
     ["find /a -not -e", "-not is read as -n ot"],
@@ -108,7 +109,7 @@ describe("a warning", () => {
     "find /a -n *.json",
     "find /a -d elete -nfoo",
     "find /a -d -delete",
-    "get --raw -s /a",
+    "set /a '<DIR/text'",
     "export /a DIR/new.json\nimport /b DIR/new.json",
     "a = create -s /n-\nb = create -s /n-\nmv $a $b/x",
     "x = get /a\ncd $x\nget y\nset $x -f DIR/$x\nset -v ${x.version} /b$x -b $x",
@@ -131,6 +132,7 @@ describe("a warning", () => {
 test.each([
   ["begin\nx = create /b\nrollback\necho $x", "4 mistake: $x has no value"],
   ["begin\ncreate /a -f DIR/missing\ncommit", "2 mistake: Cannot read"],
+  ["set /a <DIR/text", "1 mistake: < stays as it is"],
   ["set /a -f DIR", "1 mistake: Cannot read"],
   ["import /a DIR/text", "1 mistake: This is not JSON"],
   ["export /a DIR/missing/a.json", "1 mistake: Cannot write"],
@@ -271,10 +273,16 @@ test.each([
   ["get --json -b /a", "-b has no effect with --json\n"],
   ["get --json --raw -s /a", "--raw has no effect with --json\n"],
   ["get --json -s /a", ""],
-  ["get -x -b /a", ""],
+  ["get -x -b /a", "-b has no effect with -x\n"],
+  ["ls -s -R /a", "-s has no effect with -R\n"],
+  ["ls --json -1 /a", "-1 has no effect with --json\n"],
+  ["ls -1 -s /a", ""],
+  ["setAcl -R -s /a world:anyone:r", "-s has no effect with -R\n"],
   ["deleteall --if-exists '/a/*'", ""],
 ])("%s succeeds, and warns %j", async (line, warning) => {
-  const { run, seen } = shellOn(fakeZooKeeper(new FakeTree().add("/a")));
+  const client = await new MemoryServer().connect();
+  await client.create("/a");
+  const { run, seen } = shellOn(client);
   expect([await run(line), seen.err]).toEqual([0, warning]);
 });
 
