@@ -1,7 +1,6 @@
 import type { ClientOptions, Credentials } from "../../mod.ts";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { parseProperties } from "../../src/quorum/properties.ts";
-import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 
 export interface ShellOptions {
   readonly server: string;
@@ -89,8 +88,8 @@ export function dropUnknownFlags(args: readonly string[], longFlags: readonly st
  * Replaces zkCli's flags by ours, up to the first word of the command. The rest is left as it is, but
  * `--server` is moved to the front.
  *
- * @param onUnknown Called for a flag of other shells, and for a word that resembles one of zkCli's flags:
- *   commander would read `-serve x` as `-s erve`.
+ * @param onUnknown Called for a word that resembles one of zkCli's flags: commander would read `-serve x` as
+ *   `-s erve`.
  * @see Apache's ZooKeeperMain.MyCommandOptions.parseOptions
  */
 export function fromApacheFlags(
@@ -107,23 +106,10 @@ export function fromApacheFlags(
       const near = findClosestWord(arg, Object.keys(apacheFlags));
       if (near !== null) onUnknown(arg, `Did you mean ${near}?`);
     }
-    if (/^(?:-c|-e|--?cmd|--command|--execute|--eval)$/.test(arg)) {
-      onUnknown(arg, explainCommandNeedsNoFlag(args.slice(at + 1)));
-    }
     out.push(apache?.ours ?? arg);
     if ((apache?.value === true || valueFlags.has(arg)) && at + 1 < args.length) out.push(args[++at]);
   }
   return out;
-}
-
-/** @param words The words after `-c`: a whole line, as for bash or psql, or a command and its words. */
-function explainCommandNeedsNoFlag([first = "COMMAND", ...rest]: readonly string[]): string {
-  const line = [first, ...rest.map(quoteForShell)].join(" ");
-  // Do not echo a password: the message may end up in a log.
-  if (/addauth|digest/i.test(line) || /[;\n]/.test(line)) {
-    return "Pass a command without a flag: zoon shell COMMAND. For several commands, use a file with one per line: zoon shell -f FILE";
-  }
-  return `Pass the command without a flag and without quotes: zoon shell ${line}`;
 }
 
 /** Moves a `--server` flag in front of the command, unless it comes after `--`. */

@@ -14,6 +14,8 @@ import {
   warnOfFlagValues,
   warnOfRepeats,
 } from "./flag_checks.ts";
+import { hostAdvice } from "./flag_guesses.ts";
+import { explainUnknownFlags } from "./flag_hints.ts";
 import { writeErr, writeOut } from "./output.ts";
 import { getProgramName } from "./self.ts";
 import { formatVersion } from "./version.ts";
@@ -49,10 +51,6 @@ More:
   zoon help guide    lists the pages of the manual
 `;
 }
-
-/** Commander's error for the flags that name a server in other clients, such as psql and redis-cli. */
-const hostFlag = /^error: unknown option '(?:-h[^']+|-H|--hosts?(?:=[^']*)?)'/;
-const hostAdvice = "To name the server for a client command, use -s HOST:PORT";
 
 /** The flags that say where and how to connect. */
 const connectingFlag = /^--(?:server|tls|ca|cert|key|auth|auth-file|jaas|client-configuration)$/;
@@ -108,12 +106,11 @@ export function buildProgram(
             ? text
             : fitText(text, getHelpWidth(process.stderr)),
         ),
-      outputError: (text, write) =>
-        write(hostFlag.test(text) ? `${text.split("\n")[0]}\n(${hostAdvice})\n` : text),
     })
     // By default, Commander does not wrap the help of options on a narrow terminal.
     .configureHelp({ minWidthToWrap: 20, groupItems, subcommandTerm })
     .addHelpText("after", more);
+  explainUnknownFlags(program);
   for (const [heading, commands] of Object.entries(groups)) {
     program.commandsGroup(heading);
     for (const command of commands) {
@@ -177,6 +174,7 @@ function refuseExcessArguments(command: CommandUnknownOpts): void {
 function inheritSettings(command: CommandUnknownOpts, parent: CommandUnknownOpts): void {
   command.copyInheritedSettings(parent);
   warnOfRepeats(command);
+  explainUnknownFlags(command);
   if (command.commands.length > 0) command.helpCommand("help [command]", helpAbout);
   for (const child of command.commands) inheritSettings(child, command);
 }
