@@ -305,6 +305,9 @@ export function ifMissing(error: unknown): null {
   throw error;
 }
 
+/** The usual cause of MARSHALLINGERROR. A txn grows if the ACL `auth` stands for long ids. */
+const tooLarge = "the request, its txn or its reply is too large for the server, or ";
+
 /**
  * @returns What the error for a server's refusal is about. For a missing znode it names the chroot, which may
  *   be what is missing.
@@ -321,7 +324,10 @@ export function describeRefusal<Path extends string | null>(
   const mayBeOld = code === ErrorCode.unimplemented || code === ErrorCode.marshallingError ||
     (code === ErrorCode.noNode && op === "getConfig");
   const need = mayBeOld ? findNeed?.() : undefined;
-  if (need !== undefined) return { op, path, reason: `${explainCode(code, op)}; ${need}` };
+  const size = code === ErrorCode.marshallingError ? tooLarge : "";
+  if (need !== undefined || size !== "") {
+    return { op, path, reason: `${size}${explainCode(code, op)}${need === undefined ? "" : `; ${need}`}` };
+  }
   if (code !== ErrorCode.noNode || chroot === "" || path === null) return { op, path };
   const missing = op === "create" ? (path === "/" ? null : parentPath(path)) : path;
   const reason = missing === null
