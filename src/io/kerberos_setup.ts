@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type ConfigNotice, makeWarning } from "../config/config_input.ts";
-import { usesKerberos } from "../config/java_security.ts";
+import { usesKerberos } from "../config/java_topics.ts";
 import type { KerberosConfig, ServerConfig } from "../config/server_config.ts";
 import { GssError } from "../protocol/sasl/gssapi.ts";
 import { findRealm } from "./gssapi.ts";

@@ -17,7 +17,7 @@ const answerMaxMs = 5_000;
  */
 export async function checkServing(storage: ServerStorage, isRequired: boolean): Promise<void> {
   const { configFile } = storage.config;
-  const address = configFile && locateInstalledServer(configFile)?.own;
+  const address = configFile && (await locateInstalledServer(configFile))?.own;
   if (isRequired && !address) {
     throw wrongUsage(
       "--require-serving contacts the server: name its zoo.cfg, which must set the client port",

@@ -1,16 +1,14 @@
 /** Finds the addresses of the server installed on this machine, for commands that send four-letter words. */
-import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { getClientTls, useServerTlsStores } from "../kit/connect/client_tls.ts";
 import { type InstalledAddresses, readInstalledAddresses } from "../kit/connect/installed_addresses.ts";
 import { chooseServers } from "../kit/connect/target.ts";
 import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
-import { collectConfigSources } from "./config_sources.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { readNamedFile } from "../kit/files/read_named_file.ts";
 
 /** @returns The servers that `status`, `top` and `doctor` ask by default. */
 export async function chooseDefaultServers(): Promise<string> {
-  const findUsualServers = () => locateInstalledServer()?.all ?? "127.0.0.1:2181";
+  const findUsualServers = async () => (await locateInstalledServer())?.all ?? "127.0.0.1:2181";
   return await chooseServers(undefined, { isVerbose: true, findUsualServers });
 }
 
@@ -18,11 +16,16 @@ export async function chooseDefaultServers(): Promise<string> {
  * Finds the addresses of the installed server. If it speaks only TLS and no flag names certificates, this
  * process connects with the server's own from now on, as `zkServer.sh status` does.
  */
-export function locateInstalledServer(zooCfg = findInstalledZooCfg()): InstalledAddresses | undefined {
+export async function locateInstalledServer(
+  zooCfg = findInstalledZooCfg(),
+): Promise<InstalledAddresses | undefined> {
   if (zooCfg === undefined) return undefined;
   const hasFlags = getClientTls() !== undefined;
   const addresses = readInstalledAddresses(zooCfg, hasFlags);
   if (addresses?.isSecure !== true || hasFlags) return addresses;
+  // Loaded late, since a health probe runs often, and seldom needs the whole configuration.
+  const { loadServerConfig } = await import("../../../src/config/zoo_cfg.ts");
+  const { collectConfigSources } = await import("./config_sources.ts");
   try {
     const { tls } =
       loadServerConfig(collectConfigSources(zooCfg, { logLevel: "info", logFormat: "text" })).config;
@@ -40,13 +43,16 @@ export function locateInstalledServer(zooCfg = findInstalledZooCfg()): Installed
  * @param server The value of `-s`.
  * @throws {CliError} If the file cannot be read or has no client port, or `-s` is given, too.
  */
-export function locateServerByZooCfg(zooCfg: string, server: string | undefined): InstalledAddresses {
+export async function locateServerByZooCfg(
+  zooCfg: string,
+  server: string | undefined,
+): Promise<InstalledAddresses> {
   if (server !== undefined) throw wrongUsage(`${zooCfg} and -s both name the servers: give only one of them`);
   if (/(^|:)\d+$/.test(zooCfg)) {
     throw wrongUsage(`${zooCfg} is not a zoo.cfg. To name servers, write -s ${zooCfg}`);
   }
   readNamedFile(zooCfg);
-  const addresses = locateInstalledServer(zooCfg);
+  const addresses = await locateInstalledServer(zooCfg);
   if (addresses === undefined) throw wrongUsage(`${zooCfg} has no client port: name the server with -s`);
   return addresses;
 }

@@ -22,8 +22,8 @@ export async function runHealth(
   timeoutMs: number,
 ): Promise<ExitCode> {
   const address = zooCfg === undefined
-    ? server ?? chooseDefaultServer()
-    : locateServerByZooCfg(zooCfg, server).own;
+    ? server ?? await chooseDefaultServer()
+    : (await locateServerByZooCfg(zooCfg, server)).own;
   if (address === undefined) {
     throw wrongUsage(
       `the dataDir of ${zooCfg} has no readable myid that matches one of its servers: name the server with -s`,
@@ -48,10 +48,10 @@ export async function runHealth(
 }
 
 /** Uses `ZOON_SERVER` only if it names one server: in a container it may list a whole ensemble. */
-function chooseDefaultServer(): string {
+async function chooseDefaultServer(): Promise<string> {
   const named = findNamedServers()?.servers;
   if (named !== undefined && !named.includes(",") && !named.startsWith(srvScheme)) return named;
-  return locateInstalledServer()?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
+  return (await locateInstalledServer())?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
 }
 
 /**

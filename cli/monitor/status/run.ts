@@ -15,7 +15,7 @@ export interface StatusFlags {
 
 /** Asks the servers and prints a table. @throws {CliError} The connection string is not valid. */
 export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags): Promise<ExitCode> {
-  const listed = zooCfg === undefined ? undefined : locateServerByZooCfg(zooCfg, server);
+  const listed = zooCfg === undefined ? undefined : await locateServerByZooCfg(zooCfg, server);
   const answer = await askStatus(
     listed?.all ?? server ?? await chooseDefaultServers(),
     timeout,

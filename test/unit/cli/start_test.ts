@@ -1,7 +1,11 @@
+import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { loadCommands } from "../../../cli/command_table.ts";
+import { runProcess } from "../../kit/process.ts";
 import { slowTest } from "../../kit/quick_run.ts";
+import { startServer } from "../../kit/server.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
 
 const root = join(import.meta.dir, "../../..");
 
@@ -43,4 +47,25 @@ test("a command loads the client, TLS and the server only when it runs", async (
   for (const file of definitions) await loadedWith(file, loaded);
   const rooms = /^(mod\.ts|src\/(client|tls|server|storage|serving|replication)\/|src\/io\/gssapi)/;
   expect([...loaded].filter((file) => rooms.test(file))).toEqual([]);
+});
+
+slowTest("a plain client command loads neither zod nor the keys of zoo.cfg", async () => {
+  const main = join(root, "cli/main.ts");
+  await using server = await startServer({ cfg: null, zoon: [process.execPath, main] });
+  const cwd = makeTempDir();
+  writeFileSync(
+    join(cwd, "list.js"),
+    'process.on("exit", () => require("node:fs").writeFileSync("loaded", Object.keys(require.cache).join("\\n")));',
+  );
+  for (
+    const words of [["shell", "get", "/"], ["lock", "/a", "--", process.execPath, "--version"], ["health"]]
+  ) {
+    const command = [process.execPath, "--preload", "./list.js", main, ...words];
+    expect(await runProcess(command, { cwd, env: { ZOON_SERVER: server.address } })).toMatchObject({
+      code: 0,
+    });
+    const loaded = (await Bun.file(join(cwd, "loaded")).text()).replaceAll("\\", "/").split("\n");
+    expect(loaded).toContainEqual(expect.stringContaining(`/${words[0]}/run.ts`));
+    expect(loaded.filter((file) => /node_modules\/zod\/|config\/key(?:s\.ts|_rows)/.test(file))).toEqual([]);
+  }
 });

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { ignoredJavaSecurity, noCanonicalNames } from "../../../src/config/java_security.ts";
+import { findIgnoredFlagTopic } from "../../../src/config/java_topics.ts";
+import { knownKeys } from "../../../src/config/keys.ts";
 import { load } from "../../kit/load_config.ts";
 
 const plain = "dataDir=/data\nclientPort=2181\n";
@@ -97,4 +99,8 @@ test("kerberos.canonicalizeHostNames gets a warning only if it is on, with Kerbe
     false,
     false,
   ]);
+});
+
+test("no key of zoo.cfg counts as a setting that Zoon ignores", () => {
+  expect(Object.keys(knownKeys).filter((key) => findIgnoredFlagTopic(key) !== undefined)).toEqual([]);
 });

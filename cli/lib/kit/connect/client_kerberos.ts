@@ -5,7 +5,7 @@ import {
   listIgnoredLoginOptions,
   type LoginModule,
 } from "../../../../src/config/jaas.ts";
-import { findIgnoredFlagTopic } from "../../../../src/config/java_security.ts";
+import { findIgnoredFlagTopic } from "../../../../src/config/java_topics.ts";
 import { createKerberosInitiator } from "../../../../src/io/gssapi.ts";
 import { useKerberosConfigFile } from "../../../../src/io/kerberos_setup.ts";
 import { GssapiClient, GssError } from "../../../../src/protocol/sasl/gssapi.ts";

@@ -5,7 +5,7 @@
 import { isIP } from "node:net";
 import type { TlsOptions } from "../../../../mod.ts";
 import { decodePasswordFile } from "../../../../src/base/text.ts";
-import { findIgnoredFlagTopic } from "../../../../src/config/java_security.ts";
+import { findIgnoredFlagTopic } from "../../../../src/config/java_topics.ts";
 import type { StoreFile, TlsConfig } from "../../../../src/config/tls_config.ts";
 import { listDnsNames, Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
