@@ -32,15 +32,19 @@ These keys have a number in their name:
 
 export function keyPage(): string {
   const rest = Object.keys(rows).filter((key) => !hasEffect(rows[key]));
-  const working = Object.entries(keySections).map(([title, keys]) =>
-    section(
+  const working = Object.entries(keySections).map(([title, keys]) => {
+    const names = Object.keys(keys).filter((key) => hasEffect(rows[key]));
+    const table = section(
       title,
       "",
       ["key", "value", "default", "meaning"],
-      Object.keys(keys).filter((key) => hasEffect(rows[key]))
-        .map((key) => [nameOf(key), valueOf(key), defaultOf(rows[key]), rows[key].about!]),
-    )
-  );
+      names.filter((key) => !repeatsClientKey(key)).map((key) => [nameOf(key), ...describeKey(key)]),
+    );
+    // Each is named in full, so that a search finds it.
+    const repeated = names.filter(repeatsClientKey).map(nameOf).join(", ");
+    if (repeated === "") return table;
+    return `${table}\nThese work like [the keys for clients](#tls-for-clients) with the same ending: ${repeated}.\n`;
+  });
   return [
     head,
     ...working,
@@ -61,6 +65,17 @@ export function keyPage(): string {
       }),
     ),
   ].join("\n");
+}
+
+/** @returns The cells for value, default and meaning. */
+function describeKey(key: string): string[] {
+  return [valueOf(key), defaultOf(rows[key]), rows[key].about!];
+}
+
+/** True for a TLS key of another port, if its row would be the same as that of the key for clients. */
+function repeatsClientKey(key: string): boolean {
+  const clientKey = key.replace(/^(?:ssl\.quorum|metricsProvider\.ssl)\./, "ssl.");
+  return clientKey !== key && clientKey in rows && Bun.deepEquals(describeKey(key), describeKey(clientKey));
 }
 
 function nameOf(key: string): string {

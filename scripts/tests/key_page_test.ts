@@ -10,6 +10,11 @@ test('the page of keys is up to date: "npm run docs:keys" writes it', () => {
 
 const rows = Object.entries<KeyRow<unknown>>(knownKeys);
 
+test("the page names each key in full", () => {
+  const page = keyPage();
+  expect(rows.map(([key]) => key).filter((key) => !page.includes(`\`${key}\``))).toEqual([]);
+});
+
 test("each key has a text", () => {
   expect(rows.filter(([, { about, refusal }]) => !(about ?? refusal)).map(([key]) => key)).toEqual([]);
 });
