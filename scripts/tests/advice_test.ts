@@ -32,6 +32,11 @@ const prose = new Set(["failed", "instead", "offers", "or", "subtree"]);
 /** A flag without its command: "add --force" in a message, or at the start of code in the manual. */
 const loneFlag =
   /(?<=\b(?:add|and|by|give|needs|or|pass|set|use|with|without) |`)--[a-z][a-z\d-]*[a-z\d]\b(?!-)/gi;
+/** The ways in which a message names a section of the manual. */
+const headingPatterns = [
+  /"(?<title>[^"\n]+)" in `?zoon help guide (?<page>[a-z-]+)/g,
+  /zoon help guide (?<page>[a-z-]+)" says under "(?<title>[^"\n]+)"/g,
+];
 /** Flags of other programs that the manual names without their command. */
 const foreignFlags = ["--trust"];
 
@@ -98,8 +103,9 @@ function findWrongAdvice(text: string, isForUsers = true): string[] {
   const flags = (text.match(loneFlag) ?? []).filter((flag) => isForUsers && !allFlags.has(flag)).map((flag) =>
     `no flag ${flag}`
   );
-  const headings = [...text.matchAll(/"([^"\n]+)" in `?zoon help guide ([a-z-]+)/g)]
-    .filter(([, title, page]) => !hasHeading(page, title)).map(([whole]) => `${whole}: no such heading`);
+  const headings = headingPatterns.flatMap((pattern) => [...text.matchAll(pattern)])
+    .filter(({ groups }) => !hasHeading(groups!.page, groups!.title))
+    .map(([whole]) => `${whole}: no such heading`);
   return [...calls, ...flags, ...headings];
 }
 
@@ -150,6 +156,7 @@ test.each([
   ["zoon help guide repairs", "no page repairs"],
   ["zoon help guide damage no-such-anchor", "no part of the page has no-such-anchor"],
   ['see "A mismatch" in zoon help guide damage', "no such heading"],
+  ['as "zoon help guide security" says under "Settings of Java"', "no such heading"],
 ])("finds what is wrong in: %s", (text, problem) => {
   expect(findWrongAdvice(text)).toEqual([expect.stringContaining(problem)]);
 });

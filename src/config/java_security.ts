@@ -22,7 +22,7 @@ export function makeIgnoredSettingsWarning(settings: readonly string[]): ConfigN
   return makeWarning(
     ignoredJavaSecurity,
     { settings: settings.join(", ") },
-    'set the same as "zoon help guide security" says under "Settings of Java", and then remove these',
+    'set the same as "zoon help guide kerberos" says under "Settings of Java", and then remove these',
   );
 }
 

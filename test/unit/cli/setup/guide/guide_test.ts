@@ -87,7 +87,15 @@ a long title of a column: one
 describe("the manual", () => {
   test("lists each page once, the user's first", () => {
     const listed = findAll(renderContents(80, plain), /^ {2}([a-z-]+) /gm);
-    expect(listed.slice(0, 6)).toEqual(["tutorial", "server", "ensemble", "shell", "bench", "client"]);
+    expect(listed.slice(0, 7)).toEqual([
+      "install",
+      "tutorial",
+      "server",
+      "ensemble",
+      "shell",
+      "bench",
+      "client",
+    ]);
     expect(listed.toSorted()).toEqual(listPages());
   });
 
