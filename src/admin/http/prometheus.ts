@@ -1,7 +1,7 @@
 import type { Histogram, Summary } from "../../metrics/histogram.ts";
 import { readGauges, readNamespaceMetrics } from "../gauges.ts";
 import { formatJavaDouble } from "../java_text.ts";
-import { computeWarningLevel, type LimitUse } from "../limit_table.ts";
+import { readOwnMetrics } from "../own_metrics.ts";
 import { sicknessCauses } from "../sickness_text.ts";
 import type { ServerMode, StatusView } from "../status_view.ts";
 
@@ -30,7 +30,25 @@ export function formatPrometheus(view: StatusView): string {
   // These are the standard names that every Prometheus client library uses.
   out.addValue("process_cpu_seconds_total", "counter", view.process.cpuSeconds());
   out.addValue("process_resident_memory_bytes", "gauge", view.process.residentBytes());
-  out.addValue("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
+  for (const [name, samples] of Map.groupBy(readOwnMetrics(view), ({ prometheus }) => `zoon_${prometheus}`)) {
+    const [{ kind, label, value }] = samples;
+    if (label === undefined) out.addValue(name, kind, value);
+    else {out.addLabelledValues(
+        name,
+        kind,
+        label[0],
+        new Map(samples.map((each) => [each.label![1], each.value])),
+      );}
+    if (name === "zoon_disk_error") addHealth(out, view);
+  }
+  const roles = modes.map((mode) => [mode, view.serving && view.mode === mode ? 1 : 0] as const);
+  out.addLabelledValues("zoon_role", "gauge", "role", new Map(roles));
+  out.addLabelledValues("zoon_build_info", "gauge", "version", new Map([[view.process.version, 1]]));
+  return out.text;
+}
+
+/** Adds the signs of trouble that `mntr` has in another form. */
+function addHealth(out: FamilyText, view: StatusView): void {
   out.addValue("zoon_digest_differs", "gauge", Number(view.digestDiffers));
   const workers = new Map(view.differingWorkers.map((index) => [String(index), 1]));
   if (workers.size > 0) out.addLabelledValues("zoon_worker_digest_differs", "gauge", "worker", workers);
@@ -39,28 +57,6 @@ export function formatPrometheus(view: StatusView): string {
   if (view.ensemble?.leader !== undefined) {
     out.addValue("zoon_blocked_quorum_ports", "gauge", view.ensemble.blockedPorts?.size ?? 0);
   }
-  out.addValue("zoon_tree_bytes", "gauge", view.treeSize.bytes);
-  out.addValue("zoon_max_tree_bytes", "gauge", view.treeSize.bytesMax);
-  out.addValue("zoon_tree_full_refused_writes", "counter", view.treeSize.refusedWrites);
-  const byLimit = (read: (limit: LimitUse) => number) =>
-    new Map(view.limits.map((limit) => [limit.name, read(limit)]));
-  out.addLabelledValues("zoon_limit_used", "gauge", "limit", byLimit(({ used }) => used));
-  out.addLabelledValues("zoon_limit_warning", "gauge", "limit", byLimit(computeWarningLevel));
-  out.addLabelledValues("zoon_limit_max", "gauge", "limit", byLimit(({ max }) => max));
-  out.addLabelledValues("zoon_limit_refusals", "counter", "limit", byLimit(({ refusals }) => refusals));
-  if (view.highestCounter !== undefined) {
-    const { path, numbersLeft } = view.highestCounter;
-    out.addLabelledValues("zoon_sequence_numbers_left", "gauge", "path", new Map([[path, numbersLeft]]));
-  }
-  if (view.certificateDaysLeft !== undefined) {
-    out.addValue("zoon_tls_certificate_days_left", "gauge", view.certificateDaysLeft);
-  }
-  const refused = view.ensemble?.refusedPeers;
-  if (refused !== undefined) out.addLabelledValues("zoon_refused_peers", "counter", "cause", refused);
-  const roles = modes.map((mode) => [mode, view.serving && view.mode === mode ? 1 : 0] as const);
-  out.addLabelledValues("zoon_role", "gauge", "role", new Map(roles));
-  out.addLabelledValues("zoon_build_info", "gauge", "version", new Map([[view.process.version, 1]]));
-  return out.text;
 }
 
 /** Collects metric families. */

@@ -7,6 +7,7 @@ import { votersOf } from "../../quorum/membership.ts";
 import { readGauges, readNamespaceMetrics } from "../gauges.ts";
 import { formatJavaDouble } from "../java_text.ts";
 import { markMntrValue } from "../mntr_text.ts";
+import { readOwnMetrics } from "../own_metrics.ts";
 import { makeSicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { describeMirror } from "./mirror.ts";
@@ -48,39 +49,10 @@ function readFields(view: StatusView): Field[] {
   // them.
   const leader = view.ensemble?.leader;
   if (leader !== undefined) show("followers", leader.learners - leader.syncedObservers);
-  // Apache has no `disk_error` metric, because its server exits when the disk is full.
-  show("disk_error", view.diskError === undefined ? 0 : 1);
-  if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
-  show("sick", view.sickness === undefined ? 0 : 1);
-  showAll(makeSicknessFields(view.sickness));
-  if (view.recentFsyncMs !== undefined) show("recent_fsync_ms", view.recentFsyncMs.toFixed(1));
-  for (const [id, address] of view.ensemble?.blockedPorts ?? []) show(`blocked_quorum_port_${id}`, address);
-  for (const [id, ms] of view.ensemble?.lateAcks ?? []) show(`late_ack_ms_${id}`, ms);
-  const election = view.ensemble?.election;
-  for (const [name, winner] of election ? makeElectionMetrics(election) : []) show(name, winner);
-  if (view.ensemble !== undefined) {
-    show("recent_elections", view.metrics.recentElections);
-    show("recent_looking_count", view.metrics.electionTime.recentCount);
+  const details = readDetails(view);
+  for (const { mntr, value } of readOwnMetrics(view)) {
+    if (mntr !== null) fields.push([mntr, value], ...details[mntr] ?? []);
   }
-  const { bytes, bytesMax, refusedWrites, largestSubtree } = view.treeSize;
-  show("tree_bytes", bytes);
-  show("max_tree_bytes", bytesMax);
-  show("tree_full_refused_writes", refusedWrites);
-  if (largestSubtree !== undefined) {
-    show("largest_subtree", largestSubtree.path);
-    show("largest_subtree_bytes", largestSubtree.bytes);
-  }
-  for (const { name, used, max, refusals } of view.limits) {
-    show(`limit_used_${name}`, used);
-    show(`limit_max_${name}`, max);
-    show(`limit_refusals_${name}`, refusals);
-  }
-  if (view.highestCounter !== undefined) {
-    show("sequence_numbers_left", view.highestCounter.numbersLeft);
-    show("sequence_path", view.highestCounter.path);
-  }
-  if (view.certificateDaysLeft !== undefined) show("tls_certificate_days_left", view.certificateDaysLeft);
-  for (const [cause, count] of view.ensemble?.refusedPeers ?? []) show(`refused_peers_${cause}`, count);
   showAll(makeDigestFields(view));
   const healed = view.ensemble?.healed;
   if (healed !== undefined) {
@@ -107,6 +79,36 @@ function readFields(view: StatusView): Field[] {
   for (const [name, histogram] of histograms) {
     showSummary(name, histogram);
     for (const [label, at] of Object.entries(quantiles)) show(`${label}_${name}`, histogram.quantile(at));
+  }
+  return fields;
+}
+
+/** @returns The fields that `/metrics` lacks or has in another form, by the metric that they follow. */
+function readDetails(view: StatusView): Readonly<Record<string, readonly Field[]>> {
+  const { largestSubtree } = view.treeSize;
+  return {
+    disk_error: readHealthFields(view),
+    tree_full_refused_writes: largestSubtree === undefined
+      ? []
+      : [["largest_subtree", largestSubtree.path], ["largest_subtree_bytes", largestSubtree.bytes]],
+    sequence_numbers_left: [["sequence_path", view.highestCounter?.path ?? ""]],
+  };
+}
+
+function readHealthFields(view: StatusView): Field[] {
+  const fields: Field[] = [];
+  const show = (name: string, value: string | number) => fields.push([name, value]);
+  if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
+  show("sick", view.sickness === undefined ? 0 : 1);
+  fields.push(...Object.entries(makeSicknessFields(view.sickness)));
+  if (view.recentFsyncMs !== undefined) show("recent_fsync_ms", view.recentFsyncMs.toFixed(1));
+  for (const [id, address] of view.ensemble?.blockedPorts ?? []) show(`blocked_quorum_port_${id}`, address);
+  for (const [id, ms] of view.ensemble?.lateAcks ?? []) show(`late_ack_ms_${id}`, ms);
+  const election = view.ensemble?.election;
+  for (const [name, winner] of election ? makeElectionMetrics(election) : []) show(name, winner);
+  if (view.ensemble !== undefined) {
+    show("recent_elections", view.metrics.recentElections);
+    show("recent_looking_count", view.metrics.electionTime.recentCount);
   }
   return fields;
 }
