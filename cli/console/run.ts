@@ -4,7 +4,7 @@ import { rmdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ZkError } from "../../mod.ts";
 import { formatHostAndPort } from "../../src/base/host.ts";
-import { makeErrorOptions, readRequestTarget } from "../../src/io/network/http_request.ts";
+import { makeCommonServeOptions, readRequestTarget } from "../../src/io/network/http_request.ts";
 import { watchParentPipe } from "../../src/io/process/parent_process.ts";
 import { buildClientOptions } from "../lib/kit/connect/client_session.ts";
 import { readServerKey } from "../lib/kit/connect/client_tls.ts";
@@ -139,7 +139,7 @@ function listen(
   answer: (request: Request) => Promise<Response>,
 ): Bun.Server<undefined> {
   const options = {
-    ...makeErrorOptions(errorResponse),
+    ...makeCommonServeOptions(errorResponse),
     maxRequestBodySize: bodyBytesMax,
     async fetch(request: Request, server: Bun.Server<undefined>) {
       // An event stream may send nothing for a long time.

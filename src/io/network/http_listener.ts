@@ -5,7 +5,7 @@ import { ListenError } from "../../base/network.ts";
 import type { AdminReply, AdminRequest } from "../../admin/http/admin_service.ts";
 import type { ByteStream } from "../../admin/http/snapshot_command.ts";
 import { SystemClock } from "../system_clock.ts";
-import { makeErrorOptions, readRequestTarget } from "./http_request.ts";
+import { makeCommonServeOptions, readRequestTarget } from "./http_request.ts";
 import { listensOnIpv6 } from "./system_names.ts";
 
 /** Answers requests. `done` is called once, before `answer` returns or later. */
@@ -94,7 +94,7 @@ export function serveHttpOnUnixSocket(
 
 function makeServeOptions(service: HttpService, certificate?: Uint8Array) {
   return {
-    ...makeErrorOptions(() => new Response(null, { status: 500 })),
+    ...makeCommonServeOptions(() => new Response(null, { status: 500 })),
     // Only a restore has a large body. It is not held in memory, but written to the disk as it arrives.
     maxRequestBodySize: Number.MAX_SAFE_INTEGER,
     fetch: (request: Request) => answer(service, request, certificate),

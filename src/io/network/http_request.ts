@@ -11,10 +11,10 @@ const production = { development: false, reusePort: false } as { readonly develo
 
 /**
  * Options that each `Bun.serve` needs. Without them, Bun prints the stack of each thrown error, and replies
- * with a page that shows source lines and the working directory.
+ * with a page that shows source lines and the working directory. They also turn off the sharing of the port.
  *
  * @param answerError Makes the reply to a request whose handler has thrown.
  */
-export function makeErrorOptions(answerError: (error: Error) => Response) {
+export function makeCommonServeOptions(answerError: (error: Error) => Response) {
   return { ...production, error: answerError };
 }
