@@ -5,6 +5,7 @@
 import { NoNodeError } from "../../mod.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
+import { getInnerDetails, ZkError } from "../../src/client/errors.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { failure } from "../lib/kit/errors.ts";
@@ -130,7 +131,7 @@ export class BenchTree {
       await forEachPipelined(keys, atOnce, signal, (key) => create(keyPath(this.path, depth, key), value()));
     } catch (error) {
       const { message } = error as Error;
-      const advice = message.includes("jute.maxbuffer")
+      const advice = error instanceof ZkError && getInnerDetails(error).mayBeTooLarge
         ? `. With --servers, add --set jute.maxbuffer=${2 * dataBytes}`
         : "";
       throw failure(`cannot prepare ${this.path} on ${this.hosts}: ${message}${advice}`);

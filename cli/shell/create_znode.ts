@@ -8,7 +8,7 @@ export interface NewZnode {
   readonly stat: Stat | null;
 }
 
-/** Creates a znode. @param withStat False to send a plain create, which every server knows. */
+/** Creates a znode. @param withStat If false, it works with every server. */
 export async function createZnode(
   client: ZooKeeper,
   path: string,

@@ -25,7 +25,7 @@ export interface CallContext {
   /** True if the words come from a line, which may end in a comment. */
   readonly isLine?: boolean;
   /** True if a later line may read the Stat of the result from a variable. */
-  readonly keepsStat?: boolean;
+  readonly withStat?: boolean;
 }
 
 /** A parsed command line. */
@@ -79,8 +79,8 @@ export function parseCall(
   const isBase64 = flags.base64 === true && dataWord?.isPending === false && flags.file === undefined;
   const data = isBase64 ? decodeBase64(dataWord.text) : dataWord?.data ?? null;
   const pending = words.filter(({ isPending }) => isPending);
-  const usesStat = json || context.keepsStat === true;
-  const call = new Arguments(flags, checked, data, json, usesStat, pending.map(({ text }) => text));
+  const withStat = json || context.withStat === true;
+  const call = new Arguments(flags, checked, data, json, withStat, pending.map(({ text }) => text));
   // `check` needs no real path or data, so it can run even if those operands are placeholders.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) {
@@ -95,11 +95,11 @@ export function parseCall(
 }
 
 /** @returns The call with the content of its `--file` as data. @throws {CliError} */
-export function withFileData({ flags, operands, json, usesStat, pending }: Call, bytes: Uint8Array): Call {
+export function withFileData({ flags, operands, json, withStat, pending }: Call, bytes: Uint8Array): Call {
   const data = flags.base64 === true
     ? decodeBase64(new TextDecoder().decode(bytes).replace(/\s/g, ""))
     : bytes;
-  return new Arguments(flags, operands, data, json, usesStat, pending);
+  return new Arguments(flags, operands, data, json, withStat, pending);
 }
 
 /** @returns The words of a valid call, with absolute paths, as a single command needs them. */
@@ -169,7 +169,7 @@ class Arguments implements Call {
   readonly operands: readonly Word[];
   readonly data: Uint8Array | null;
   readonly json: boolean;
-  readonly usesStat: boolean;
+  readonly withStat: boolean;
   readonly pending: readonly string[];
 
   constructor(
@@ -177,7 +177,7 @@ class Arguments implements Call {
     operands: readonly Word[],
     data: Uint8Array | null,
     json: boolean,
-    usesStat: boolean,
+    withStat: boolean,
     pending: readonly string[],
   ) {
     this.pending = pending;
@@ -185,7 +185,7 @@ class Arguments implements Call {
     this.operands = operands;
     this.data = data;
     this.json = json;
-    this.usesStat = usesStat;
+    this.withStat = withStat;
   }
 
   text(index: number): string {
@@ -378,9 +378,10 @@ function placeOperands(
   const excess = operands.find((_, at) => operandAt(command, at) === undefined);
   if (excess === undefined) return operands;
   const parts = guessDataWords(command, words, operands, flags);
-  const advice = parts.length < 2 ? "" : `; ${suggestQuoting(command.name, words, parts)}`;
   const asVersion = excess === operands.at(-1) ? formatVersionHint(command, flags, excess) : "";
-  throw usageError(command, `${command.name} does not take ${excess.quoted}${advice}${asVersion}`);
+  const makeError = (advice: string) =>
+    usageError(command, `${command.name} does not take ${excess.quoted}${advice}${asVersion}`);
+  throw parts.length < 2 ? makeError("") : suggestQuoting(command.name, words, parts, makeError);
 }
 
 /** @returns A hint to add to the error, if the last word may be a version. ZooKeeper 3.4 expects it there. */
@@ -413,16 +414,28 @@ function guessDataWords(
 /**
  * @param words All words after the command's name.
  * @param parts Those that were probably meant as one.
- * @returns Advice to put them in quotes, with the corrected line unless that would show a variable's value.
+ * @param makeError Gets advice to put them in quotes, as the end of a sentence. The advice has the corrected
+ *   line, unless that would show a variable's value.
  */
-export function suggestQuoting(name: string, words: readonly Word[], parts: readonly Word[]): string {
-  const advice = "put data with spaces in quotes";
-  if (words.some(({ hasValue }) => hasValue)) return advice;
+export function suggestQuoting(
+  name: string,
+  words: readonly Word[],
+  parts: readonly Word[],
+  makeError: (advice: string) => CliError,
+): CliError & QuotingAdvice {
   const quoted = JSON.stringify(parts.map(({ text }) => text).join(" "));
   const line = words.flatMap((word) =>
     word === parts[0] ? quoted : parts.includes(word) ? [] : quoteWord(word.text)
   );
-  return `${advice}: ${name} ${line.join(" ")}${formatCommentHint(parts[0])}`;
+  const hasValue = words.some(({ hasValue }) => hasValue);
+  const quotingAdvice = `put data with spaces in quotes${hasValue ? "" : `: ${name} ${line.join(" ")}`}`;
+  const error = makeError(`; ${quotingAdvice}${hasValue ? "" : formatCommentHint(parts[0])}`);
+  return Object.assign(error, { quotingAdvice });
+}
+
+/** Part of an error whose cause may be data without quotes. */
+export interface QuotingAdvice {
+  readonly quotingAdvice?: string;
 }
 
 /** Validates an operand. @returns The operand, made absolute if it is a path. */

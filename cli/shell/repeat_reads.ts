@@ -1,5 +1,6 @@
 /** Retries reads after a connection loss, which is harmless. Writes are never retried. */
 import { ConnectionLossError, type ZooKeeper } from "../../mod.ts";
+import { getInnerDetails } from "../../src/client/errors.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 
 /** How long a read waits for the next connection, in ms. */
@@ -76,9 +77,10 @@ export async function repeatRead<T>(
 function toReadConnectionLoss(error: ConnectionLossError): ConnectionLossError {
   const { mayHaveHappened, op, path, reason } = error;
   if (!mayHaveHappened) return error;
+  const { loss } = getInnerDetails(error);
   return new ConnectionLossError(false, {
     op,
     path,
-    reason: reason.replace(/; [^;]*$/, "; nothing was changed"),
+    reason: loss === undefined ? reason : `${loss}; nothing was changed`,
   });
 }

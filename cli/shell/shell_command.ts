@@ -82,7 +82,7 @@ export interface Call<F extends FlagTable = FlagTable> {
    */
   readonly json: boolean;
   /** True if `--json` prints the Stat of the result, or a later line may read it from a variable. */
-  readonly usesStat: boolean;
+  readonly withStat: boolean;
   /** While a script is checked: the texts of the words whose values are not known yet. */
   readonly pending: readonly string[];
   /** Text of an operand; "" if it is absent. */

@@ -41,6 +41,7 @@ import {
 import { encodeSteps, findStepError, MultiTransaction, type Step } from "./multi_transaction.ts";
 import type { PendingRequest, RequestKind } from "./pending_request.ts";
 import * as kinds from "./request_kinds.ts";
+import type { CreatedWithoutStat, OptionsWithoutStat } from "./internals.ts";
 import { createWithParents, deleteRecursively } from "./subtrees.ts";
 import type * as types from "./types.ts";
 import { EventStream } from "./watch_stream.ts";
@@ -63,7 +64,13 @@ export class Client extends ClientSession implements ZooKeeper {
       error instanceof MarshallingError ? this.#getChildrenInParts(error, request) : undefined,
   };
 
-  create(path: string, data: types.DataInput = null, options?: types.CreateOptions): Promise<types.Created> {
+  create(path: string, data: types.DataInput, options: OptionsWithoutStat): Promise<CreatedWithoutStat>;
+  create(path: string, data?: types.DataInput, options?: types.CreateOptions): Promise<types.Created>;
+  create(
+    path: string,
+    data: types.DataInput = null,
+    options?: types.CreateOptions,
+  ): Promise<CreatedWithoutStat> {
     const kind = kinds.create(chooseCreateOpCode(options));
     const created = this.request(kind, path, findCreateProblem(path, data, options), (writer) => {
       this.#checkIds(options?.acl);

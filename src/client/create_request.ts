@@ -13,6 +13,7 @@ import {
   findPathTypeProblem,
 } from "./arguments.ts";
 import { withoutStatKey } from "./environment.ts";
+import type { OptionsWithoutStat } from "./internals.ts";
 import { InvalidAclError, makeBadArgumentsError, type ZkError } from "./errors.ts";
 import type { CreateMode, CreateOptions, DataInput } from "./types.ts";
 
@@ -68,12 +69,10 @@ export function findCreateProblem(
 }
 
 /** @returns The opcode for creating a znode with these options. */
-export function chooseCreateOpCode(options: CreateOptions | undefined): number {
+export function chooseCreateOpCode(options: Partial<OptionsWithoutStat> | undefined): number {
   if (options?.mode === "container") return OpCode.createContainer;
   if (options?.ttlMs !== undefined) return OpCode.createTTL;
-  return (options as { [withoutStatKey]?: true } | undefined)?.[withoutStatKey]
-    ? OpCode.create
-    : OpCode.create2;
+  return options?.[withoutStatKey] ? OpCode.create : OpCode.create2;
 }
 
 /** Writes the fields that follow the path in a create request, to match {@linkcode chooseCreateOpCode}. */

@@ -19,6 +19,23 @@ export interface ZkErrorDetails {
   readonly cause?: unknown;
 }
 
+/** Details that are not public. Commands word their own messages from them, and need not parse `reason`. */
+export interface InnerDetails extends ZkErrorDetails {
+  /** Says which release the request needs. */
+  readonly need?: string;
+  /** Says how the connection was lost, without the fate of the request. */
+  readonly loss?: string;
+  /** True if the request may be above the server's `jute.maxbuffer`. */
+  readonly mayBeTooLarge?: boolean;
+}
+
+const innerDetails = new WeakMap<ZkError, InnerDetails>();
+
+/** @returns The details with which the error was made. */
+export function getInnerDetails(error: ZkError): Partial<InnerDetails> {
+  return innerDetails.get(error) ?? {};
+}
+
 /**
  * A request that a server refused, or that got no reply. Branch on the class or on `code`, never on the
  * message.
@@ -43,6 +60,7 @@ export class ZkError extends Error {
     this.op = details.op;
     this.path = details.path;
     this.reason = details.reason ?? explainCode(code, details.op);
+    innerDetails.set(this, details);
   }
 }
 
@@ -288,7 +306,7 @@ export function makeBadArgumentsError(
 }
 
 /** @returns An instance of the error class for `code`; a plain {@linkcode ZkError} for an unknown code. */
-export function createZkError(code: number, details: ZkErrorDetails): ZkError {
+export function createZkError(code: number, details: InnerDetails): ZkError {
   if (code === ErrorCode.connectionLoss) return new ConnectionLossError(true, details);
   return new (kinds.get(code)?.[0] ?? ZkError)(code, details);
 }
@@ -326,7 +344,7 @@ export function describeRefusal<Path extends string | null>(
   const need = mayBeOld ? findNeed?.() : undefined;
   const size = code === ErrorCode.marshallingError ? tooLarge : "";
   if (need !== undefined || size !== "") {
-    return { op, path, reason: `${size}${explainCode(code, op)}${need === undefined ? "" : `; ${need}`}` };
+    return { op, path, need, reason: `${size}${explainCode(code, op)}${formatNeed(need)}` };
   }
   if (code !== ErrorCode.noNode || chroot === "" || path === null) return { op, path };
   const missing = op === "create" ? (path === "/" ? null : parentPath(path)) : path;
@@ -338,6 +356,16 @@ export function describeRefusal<Path extends string | null>(
   return { op, path, reason };
 }
 
+/** @returns The end of a reason that names a release. */
+export function formatNeed(need: string | undefined): string {
+  return need === undefined ? "" : `; ${need}`;
+}
+
+/** @returns The end of a message that names its code, such as ` (NONODE)`. */
+export function formatCodeSuffix(code: number): string {
+  return ` (${formatCodeName(code)})`;
+}
+
 function explainCode(code: number, op: string | null): string {
   if (code === ErrorCode.noNode && op === "create") return "its parent does not exist";
   if (code === ErrorCode.connectionLoss) return "the connection was lost";
@@ -346,7 +374,7 @@ function explainCode(code: number, op: string | null): string {
 
 function formatErrorMessage(code: number, { op, path, reason }: ZkErrorDetails): string {
   const what = op === null ? "ZooKeeper" : path === null ? op : `${op} ${JSON.stringify(path)}`;
-  return `${what}: ${reason ?? explainCode(code, op)} (${formatCodeName(code)})`;
+  return `${what}: ${reason ?? explainCode(code, op)}${formatCodeSuffix(code)}`;
 }
 
 function formatCodeName(code: number): string {

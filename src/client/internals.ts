@@ -9,15 +9,22 @@ import {
   withoutStatKey,
 } from "./environment.ts";
 import { makeBadArgumentsError } from "./errors.ts";
-import type { CreateOptions, DataInput, WatchListener } from "./types.ts";
+import type { Created, CreateOptions, DataInput, WatchListener } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
+export interface OptionsWithoutStat extends CreateOptions {
+  readonly [withoutStatKey]: true;
+}
+
+/** The result of a create with {@link OptionsWithoutStat}. */
+export type CreatedWithoutStat = Pick<Created, "path">;
+
 /**
- * For a create in a transaction whose Stat nobody reads. It is then sent as a plain create, which every
- * server knows. ZooKeeper 3.4 and ClickHouse Keeper lack create2.
+ * For a create whose Stat nobody reads. It is then sent with the opcode `create`, which every server knows.
+ * ZooKeeper 3.4 and ClickHouse Keeper lack create2.
  */
-export function withoutStat(options?: CreateOptions): CreateOptions {
-  return { ...options, [withoutStatKey]: true } as CreateOptions;
+export function withoutStat(options?: CreateOptions): OptionsWithoutStat {
+  return { ...options, [withoutStatKey]: true };
 }
 
 /** Like `zk.create()`, but works with every server: see {@link withoutStat}. */
@@ -26,7 +33,7 @@ export function createWithoutStat(
   path: string,
   data?: DataInput,
   options?: CreateOptions,
-): Promise<{ readonly path: string }> {
+): Promise<CreatedWithoutStat> {
   return zk.create(path, data, withoutStat(options));
 }
 

@@ -2,7 +2,7 @@ import { JuteError, type JuteReader } from "../jute/reader.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { withChroot } from "./connection_string.ts";
-import { ConnectionLossError, createZkError, describeRefusal, ZkError } from "./errors.ts";
+import { ConnectionLossError, createZkError, describeRefusal, type InnerDetails, ZkError } from "./errors.ts";
 import { findNeed } from "./releases.ts";
 import type { WatchListener } from "./types.ts";
 import type { WatchKind, WatchRegistry } from "./watch_registry.ts";
@@ -88,8 +88,8 @@ export class PendingRequest<T = unknown> {
   }
 
   /** Fails with a `ConnectionLossError`. */
-  failWithConnectionLoss(mayHaveHappened: boolean, reason: string): void {
-    const details = { op: this.kind.op, path: this.path, reason };
+  failWithConnectionLoss(mayHaveHappened: boolean, why: Omit<InnerDetails, "op" | "path">): void {
+    const details = { op: this.kind.op, path: this.path, ...why };
     this.#reject?.(new ConnectionLossError(mayHaveHappened, details));
   }
 

@@ -7,6 +7,7 @@ import { OpCode } from "../protocol/op_code.ts";
 import { decodeStat, type Stat, statBytes } from "../protocol/stat.ts";
 import { withoutChroot } from "./connection_string.ts";
 import { createZkError, describeRefusal, MultiError } from "./errors.ts";
+import type { CreatedWithoutStat } from "./internals.ts";
 import { ReadContent } from "./node_content.ts";
 import type { RequestKind } from "./pending_request.ts";
 import { describeNeed, findNeed } from "./releases.ts";
@@ -34,9 +35,12 @@ function write<T>(op: string, code: number, decode: RequestKind<T>["decode"]): R
   return { op, code, decode, writes: true };
 }
 
-/** A plain create has no Stat. Only `createWithoutStat()` sends one, and its type has none either. */
 export const create = (code: number) =>
-  write("create", code, code === OpCode.create ? decodeCreatedPath as typeof decodeCreated : decodeCreated);
+  write<Created | CreatedWithoutStat>(
+    "create",
+    code,
+    code === OpCode.create ? decodeCreatedWithoutStat : decodeCreated,
+  );
 export const remove = write("delete", OpCode.delete, nothing);
 export const setData = write("setData", OpCode.setData, decodeStat);
 export const setAcl = write("setAcl", OpCode.setACL, decodeStat);
@@ -163,7 +167,7 @@ function decodeStepResult(
 ): TransactionResult {
   switch (type) {
     case OpCode.create:
-      return { op: "create", ...decodeCreatedPath(reader, { chroot }), stat: null };
+      return { op: "create", ...decodeCreatedWithoutStat(reader, { chroot }), stat: null };
     case OpCode.create2:
       return { op: "create", ...decodeCreated(reader, { chroot }) };
     case OpCode.setData:
@@ -173,10 +177,10 @@ function decodeStepResult(
   }
 }
 
-function decodeCreatedPath(
+function decodeCreatedWithoutStat(
   reader: JuteReader,
   { chroot }: { readonly chroot: string },
-): Pick<Created, "path"> {
+): CreatedWithoutStat {
   return { path: withoutChroot(chroot, readString(reader)) };
 }
 

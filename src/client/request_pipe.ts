@@ -13,11 +13,11 @@ import { Deque } from "../base/deque.ts";
 import { limits } from "../base/limits.ts";
 import { JuteError, JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
-import { ErrorCode, errorName } from "../protocol/error_code.ts";
+import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode, Xid } from "../protocol/op_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { ContactTimes } from "./contact_times.ts";
-import { makeBadArgumentsError, ThrottledOpError, type ZkError } from "./errors.ts";
+import { formatCodeSuffix, makeBadArgumentsError, ThrottledOpError, type ZkError } from "./errors.ts";
 import { PendingRequest } from "./pending_request.ts";
 import { read } from "./request_kinds.ts";
 import type { SessionMachine } from "./session_machine.ts";
@@ -266,10 +266,16 @@ export class RequestPipe {
     for (let request; (request = this.#inFlight.shift()) !== undefined; sentCount--) {
       const mayHaveHappened = request.kind.writes === true && sentCount > 0;
       const fate = mayHaveHappened ? "it may or may not have been applied" : "nothing was changed";
-      const size = request.bytes > limits.frameBytesMax
+      const mayBeTooLarge = request.bytes > limits.frameBytesMax;
+      const size = mayBeTooLarge
         ? `. Its ${request.bytes} bytes may be more than the server's jute.maxbuffer`
         : "";
-      request.failWithConnectionLoss(mayHaveHappened, `no reply, ${reason}; ${fate}${size}`);
+      const loss = `no reply, ${reason}`;
+      request.failWithConnectionLoss(mayHaveHappened, {
+        reason: `${loss}; ${fate}${size}`,
+        loss,
+        mayBeTooLarge,
+      });
     }
   }
 
@@ -286,7 +292,7 @@ export class RequestPipe {
       const waitMs = Math.round(this.#machine.connectionWaitMsMax);
       const reason =
         `${notSent}, since no server served the session for ${waitMs} ms: ${this.#machine.failures}`;
-      request.failWithConnectionLoss(false, reason);
+      request.failWithConnectionLoss(false, { reason });
     }
   }
 
@@ -340,7 +346,9 @@ export class RequestPipe {
     if (credential === undefined) return "received an auth reply, but sent no auth request";
     if (code !== 0) {
       const { scheme } = credential;
-      this.#machine.onAuthFailed(`the server refused credentials of scheme "${scheme}" (${errorName(code)})`);
+      this.#machine.onAuthFailed(
+        `the server refused credentials of scheme "${scheme}"${formatCodeSuffix(code)}`,
+      );
       return null;
     }
     credential.settle?.(null);

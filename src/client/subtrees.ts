@@ -2,7 +2,6 @@
 import { childPath, parentPath } from "../protocol/path.ts";
 import { ifExists, ifMissing, makeBadArgumentsError, NoNodeError, NotEmptyError } from "./errors.ts";
 import { createWithoutStat } from "./internals.ts";
-import type { Created } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
 /** Maximum attempts to create a parent or delete a subtree while other clients keep undoing the work. */
@@ -16,12 +15,12 @@ const batchSize = 1_000;
  *
  * @param again Sends the create once more.
  */
-export async function createWithParents(
+export async function createWithParents<Result>(
   zk: ZooKeeper,
   path: string,
-  created: Promise<Created>,
-  again: () => Promise<Created>,
-): Promise<Created> {
+  created: Promise<Result>,
+  again: () => Promise<Result>,
+): Promise<Result> {
   for (let tries = 1;; tries++) {
     try {
       return await (tries === 1 ? created : again());

@@ -3,6 +3,7 @@
  * sentence often needs another request: which parent is missing, which version the znode has now.
  */
 import { ErrorCode, errorName, MultiError, ZkError, type ZooKeeper } from "../../../mod.ts";
+import { formatCodeSuffix, formatNeed, getInnerDetails } from "../../../src/client/errors.ts";
 import { keeperPaths } from "../../../src/protocol/keeper_features.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import { failure } from "./errors.ts";
@@ -153,12 +154,13 @@ function explainLocally(error: ZkError): string | null {
       if (op === "reconfig") {
         return "reconfig: only an ensemble can be reconfigured, and this server runs standalone, or is older than ZooKeeper 3.5, or another member is";
       }
-      // The rest of the reason names the release that the request needs.
-      return reason.replace(/^[^;]*/, `${op}: this server is too old for this operation, or has disabled it`);
+      return `${op}: this server is too old for this operation, or has disabled it` +
+        formatNeed(getInnerDetails(error).need);
     case ErrorCode.noNode:
       return op === "getConfig" ? `${path}: ${reason}` : null;
     case ErrorCode.authFailed:
-      return `Authentication failed, and the session has ended: ${reason.replace(/ \(AUTHFAILED\)$/, "")}`;
+      return "Authentication failed, and the session has ended: " +
+        reason.replace(formatCodeSuffix(code), "");
     case ErrorCode.connectionLoss:
     case ErrorCode.sessionExpired:
     case ErrorCode.marshallingError:

@@ -87,8 +87,8 @@ export const createCommand = defineCommand({
     const options = readCreateOptions(call);
     const { parents } = call.flags;
     const creating = parents && shell.parentsAhead !== null
-      ? shell.parentsAhead.create(shell.client, path, call.data, options, call.usesStat)
-      : createZnode(shell.client, path, call.data, { ...options, parents }, call.usesStat);
+      ? shell.parentsAhead.create(shell.client, path, call.data, options, call.withStat)
+      : createZnode(shell.client, path, call.data, { ...options, parents }, call.withStat);
     const present = call.flags["if-missing"] ? shell.client.exists(path).catch(() => null) : null;
     try {
       const created = await creating;
@@ -110,7 +110,7 @@ export const createCommand = defineCommand({
     without: ["parents", "if-missing"],
     add(call, multi) {
       const options = readCreateOptions(call);
-      multi.create(call.text(0), call.data, call.usesStat ? options : withoutStat(options));
+      multi.create(call.text(0), call.data, call.withStat ? options : withoutStat(options));
     },
     answer: (call, result, shell) =>
       buildAnswer(call, result.path, "stat" in result ? result.stat : null, shell),
@@ -140,10 +140,11 @@ function readCreateOptions(call: CreateCall): CreateOptions {
 /** The ACL has no valid entry. In most cases data with blanks was typed without quotes. */
 function invalidAclError(call: CreateCall): CliError {
   const [path, acl] = [call.text(0), call.operands[2]];
-  const problem = acl.text.includes(":") || call.flags.file !== undefined
-    ? describeAclFaults(acl)
-    : `${acl.quoted} is read as an ACL; ${suggestQuoting("create", call.operands, call.operands.slice(1))}`;
-  return failure(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
+  const refuse = (problem: string) =>
+    failure(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
+  if (acl.text.includes(":") || call.flags.file !== undefined) return refuse(describeAclFaults(acl));
+  const makeError = (advice: string) => refuse(`${acl.quoted} is read as an ACL${advice}`);
+  return suggestQuoting("create", call.operands, call.operands.slice(1), makeError);
 }
 
 function explainUnimplemented(error: UnimplementedError, call: CreateCall): Error {

@@ -62,7 +62,7 @@ export const setCommand = defineCommand({
       return buildAnswer(call, same, false);
     }
     if (!parents) return buildAnswer(call, await client.setData(path, call.data, version));
-    const withStat = call.usesStat || call.flags.stat;
+    const withStat = call.withStat || call.flags.stat;
     if (parentsAhead === null) return buildAnswer(call, await setOrCreate(client, path, call.data, withStat));
     return buildAnswer(call, await setOrCreatePipelined(client, path, call.data, withStat, parentsAhead));
   },

@@ -3,7 +3,7 @@
  * takes an operator for an ordinary word, so its own error would blame another word.
  */
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { listAbsoluteWords } from "../parse_call.ts";
+import { listAbsoluteWords, type QuotingAdvice } from "../parse_call.ts";
 import type { Word } from "../words.ts";
 import type { Mistake, Scope, Statement } from "./statement.ts";
 import { describeOperator } from "./word_warnings.ts";
@@ -48,8 +48,8 @@ export function explainOperator(
     : "In your system's shell, with -s for the servers that this session has now, and with its login, run: " +
       `zoon shell ${command.name} ${[...formatArguments(before, place), line.slice(at).trimEnd()].join(" ")}`;
   // The operator may be a part of data that lacks its quotes.
-  const asData = takesData && !command.secret ? /put data with spaces in quotes.*/.exec(String(error)) : null;
-  return `${sentence}\n${advice}${asData === null ? "" : `\nIf it is data, ${asData[0]}`}`;
+  const asData = takesData && !command.secret ? (error as QuotingAdvice).quotingAdvice : undefined;
+  return `${sentence}\n${advice}${asData === undefined ? "" : `\nIf it is data, ${asData}`}`;
 }
 
 /** Leaves out arguments that may be secret. */

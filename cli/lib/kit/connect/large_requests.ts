@@ -3,9 +3,15 @@
  * the connection after a larger request, and the client cannot know whether that write was done. So a command
  * sends a read of the same size before a write above the default limit.
  */
-import { type ClientOptions, ConnectionLossError, ZkError, type ZooKeeper } from "../../../../mod.ts";
+import {
+  type ClientOptions,
+  ConnectionLossError,
+  ErrorCode,
+  ZkError,
+  type ZooKeeper,
+} from "../../../../mod.ts";
 import { limits } from "../../../../src/base/limits.ts";
-import { makeBadArgumentsError } from "../../../../src/client/errors.ts";
+import { createZkError } from "../../../../src/client/errors.ts";
 import { notSent } from "../../../../src/client/request_pipe.ts";
 
 /** Client options that leave the size limit of requests to the server. */
@@ -40,7 +46,7 @@ export async function checkRequestSize(client: ZooKeeper, bytes: number, path: s
     if (error.reason.startsWith(notSent)) throw error;
     const reason = `${bytes} bytes were not sent, because the server disconnects on requests this large. ` +
       "Raise jute.maxbuffer on all servers";
-    throw makeBadArgumentsError("write", path, reason);
+    throw createZkError(ErrorCode.badArguments, { op: "write", path, reason, mayBeTooLarge: true });
   }
 }
 
