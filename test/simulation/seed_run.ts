@@ -1,6 +1,7 @@
 import { simulateLiveness } from "./liveness/liveness.ts";
 import { parametersText } from "./parameters.ts";
 import { type Scenario, ScenarioFailure } from "./scenarios/scenario.ts";
+import { playScenario } from "./scenarios/stage.ts";
 import type { Violation } from "./sim_ensemble.ts";
 import { simulate, type SimulationOptions } from "./simulation.ts";
 import { ProcessEnded } from "./machine/sim_process.ts";
@@ -63,7 +64,7 @@ export async function runScenario(
   trace?: (line: string) => void,
 ): Promise<string | null> {
   try {
-    const [, stray] = await withStrays(() => scenario.run(trace));
+    const [, stray] = await withStrays(() => playScenario(scenario, trace));
     return stray;
   } catch (error) {
     if (error instanceof ScenarioFailure) return error.message;

@@ -166,7 +166,7 @@ const blockedPortInAMixedEnsemble: Scenario = {
           }
         }
         let isChosenAgain = false;
-        stage.at(
+        stage.ifEver(
           (_server, happening) => happening.kind === "state" && happening.leader === leader.id,
           () => isChosenAgain = true,
         );

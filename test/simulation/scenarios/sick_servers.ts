@@ -21,7 +21,7 @@ const hangingDisk: Scenario = {
         const sick = isLeader ? stage.leader : stage.others[0];
         slowDown(stage, sick, Infinity);
         let hasChanged = false;
-        stage.at(event(null, "state"), () => hasChanged = true);
+        stage.ifEver(event(null, "state"), () => hasChanged = true);
         stage.pass(sickMs + 2000).expect(!hasChanged, "a server has left its role");
         stage.expectServed(servers, 100).expectConnected(servers).settle();
       }

@@ -10,7 +10,7 @@ import { SimEnsemble } from "../sim_ensemble.ts";
 import { TraceWriter } from "../trace_writer.ts";
 import type { SimHost } from "../machine/sim_network.ts";
 import { machineOf, type SimServer } from "../machine/sim_server.ts";
-import { ScenarioFailure } from "./scenario.ts";
+import { type Scenario, ScenarioFailure } from "./scenario.ts";
 
 /** Options of a scenario's ensemble of three. */
 export interface StageOptions extends ParameterChanges {
@@ -27,6 +27,25 @@ export interface StageOptions extends ParameterChanges {
   readonly hasOneHistory?: boolean;
 }
 
+interface Hook {
+  readonly when: (server: SimServer, event: TraceEvent) => boolean;
+  readonly act: (server: SimServer) => void;
+}
+
+/** The hooks of all stages that have not run yet. */
+const waitingHooks = new Set<Hook>();
+
+/**
+ * Plays a scenario. A fault that a hook should have caused, and did not, proves nothing.
+ *
+ * @throws {ScenarioFailure} Also if a hook of {@link Stage.at} has never run.
+ */
+export function playScenario(scenario: Scenario, trace?: (line: string) => void): void {
+  waitingHooks.clear();
+  scenario.run(trace);
+  for (const { act } of waitingHooks) throw new ScenarioFailure(`this hook has never run: ${act}`);
+}
+
 /** Longest wait of a scenario, ms. */
 const untilMsMax = 30_000;
 
@@ -36,10 +55,7 @@ const untilMsMax = 30_000;
  */
 export class Stage {
   readonly ensemble: SimEnsemble;
-  readonly #hooks: {
-    readonly when: (server: SimServer, event: TraceEvent) => boolean;
-    readonly act: () => void;
-  }[] = [];
+  readonly #hooks: Hook[] = [];
 
   constructor(options: StageOptions = {}) {
     const { trace, tune, hasOneHistory = true, ...changes } = options;
@@ -127,8 +143,18 @@ export class Stage {
     return this;
   }
 
-  /** Runs something at the first event that fits, within that event. */
-  at(when: (server: SimServer, event: TraceEvent) => boolean, act: () => void): this {
+  /** Runs something at the first event that fits, within that event. The scenario fails if none comes. */
+  at(when: Hook["when"], act: Hook["act"]): this {
+    const hook = { when, act };
+    waitingHooks.add(hook);
+    return this.ifEver(when, (server) => {
+      waitingHooks.delete(hook);
+      act(server);
+    });
+  }
+
+  /** As {@link at}, for an event that need not come. */
+  ifEver(when: Hook["when"], act: Hook["act"]): this {
     this.#hooks.push({ when, act });
     return this;
   }
@@ -186,7 +212,7 @@ export class Stage {
 
   #look(server: SimServer, event: TraceEvent): void {
     const index = this.#hooks.findIndex(({ when }) => when(server, event));
-    if (index >= 0) this.#hooks.splice(index, 1)[0].act();
+    if (index >= 0) this.#hooks.splice(index, 1)[0].act(server);
   }
 
   #judge(): void {
@@ -264,9 +290,13 @@ const callsMax = 200;
  * Plays a step again and again, each time with a power cut in a later disk call.
  *
  * @param play Gets the number of disk calls before the power cut. Returns false if the step made fewer.
+ * @throws {ScenarioFailure} If that leaves no disk call, or not each one, with a power cut.
  */
 export function cutPowerInEachCall(play: (calls: number) => boolean): void {
-  for (let calls = 0; calls < callsMax; calls++) if (!play(calls)) return;
+  let calls = 0;
+  while (calls < callsMax && play(calls)) calls++;
+  if (calls === 0) throw new ScenarioFailure("the power was never cut");
+  if (calls === callsMax) throw new ScenarioFailure(`the step has more than ${callsMax} disk calls`);
 }
 
 /**

@@ -50,7 +50,7 @@ export const wrongTreeAsksAgain: Scenario = {
     stage.at(event(old, "receive", "TRUNC"), () => {
       truncations++;
       stage.at(event(old, "receive", "LEADERINFO"), () => stage.resetLink(old, stage.leader));
-      stage.at(event(old, "receive", "TRUNC"), () => truncations++);
+      stage.ifEver(event(old, "receive", "TRUNC"), () => truncations++);
     });
     stage.settle().expect(truncations === 1, `it was told ${truncations} times to truncate its log`);
   },

@@ -24,7 +24,7 @@ export const workersKeepThePort: Scenario = {
     stage.until("its worker to serve", areAllOpen);
     let hasLeft = false;
     const { name, address } = machineOf(moved.id);
-    stage.at(event(null, "state"), () => hasLeft = true);
+    stage.ifEver(event(null, "state"), () => hasLeft = true);
     const change = stage.client(stage.leader).ask({
       kind: "reconfig",
       path: "",

@@ -22,7 +22,7 @@ export const zookeeper4781: Scenario = {
           operation === "rename" && path.includes("acceptedEpoch") && failures++ === 0 ? "EIO" : null;
       };
       for (const server of stage.ensemble.servers) {
-        stage.at(
+        stage.ifEver(
           (of, happening) => of === server && happening.kind === "state" && happening.state === state,
           () => {
             if (failures === 0) fail(server);

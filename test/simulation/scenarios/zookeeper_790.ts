@@ -14,11 +14,8 @@ export const zookeeper790: Scenario = {
     const old = stage.leader;
     const client = stage.client(old);
     client.create("/a", "1");
-    const others = stage.others;
     const votes: number[] = [];
-    for (const server of others) {
-      stage.at(event(server, "receive", "NEWLEADER"), () => stage.cut(server));
-    }
+    stage.at(event(null, "receive", "NEWLEADER"), (server) => stage.cut(server));
     stage.ensemble.listeners.push({
       onLog: (_server, _level, message, fields) => {
         if (message === "Now looking for a leader") votes.push(Number(fields.zxid));
