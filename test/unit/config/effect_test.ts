@@ -3,13 +3,10 @@
  * all of that.
  */
 import { describe, expect, test } from "bun:test";
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { type KnownKey, knownKeys } from "../../../src/config/keys.ts";
 import { load } from "../../kit/load_config.ts";
 import { pickCases, slowTest } from "../../kit/quick_run.ts";
-
-const root = join(import.meta.dir, "../../../");
+import { listConfigFields } from "./config_fields.ts";
 
 const base = "dataDir=/data\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n";
 const members = "server.1=a:1:2\nserver.2=b:1:2\n";
@@ -72,21 +69,8 @@ describe("a key that works", () => {
   }
 });
 
-slowTest("every field of the configuration is read by the server", () => {
-  const cfg = `${base}${members}admin.enableServer=true\njava.security.auth.login.config=krb\n`;
-  const { config } = load({ cfg, serverId: 1, files: { krb } });
-  const { storage, groupCommit, limits, auth, tree, http, ensemble } = config;
-  const inner = [storage.purge, auth.sasl, auth.sasl?.kerberos, tree.containers, http.admin];
-  const fields = [config, storage, groupCommit, limits, auth, tree, http, ensemble, ...inner]
-    .flatMap((part) => Object.keys(part!));
+slowTest("every field of the configuration is read by the server", async () => {
+  const fields = await listConfigFields();
   expect(fields.length).toBeGreaterThan(70);
-  const sources = ["src", "cli"].flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
-      .filter((name) => name.endsWith(".ts") && !name.startsWith("config/"))
-      .map((name) => readFileSync(join(root, folder, name), "utf8"))
-  ).join("\n");
-  // `config.field`, or a name taken out of it: `const { field } = config`.
-  const isRead = (field: string) =>
-    new RegExp(`\\.${field}\\b|[{,]\\s*${field}\\b[^:;(]*}[^=;]* = `).test(sources);
-  expect(fields.filter((field) => !isRead(field))).toEqual([]);
-});
+  expect(fields.filter(({ isRead }) => !isRead).map(({ path }) => path)).toEqual([]);
+}, 300_000);

@@ -1,8 +1,10 @@
 /** Each flag of `zoon bench` has a row that fails if the flag is ignored, in each place that reads it. */
 import { describe, expect, test } from "bun:test";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { Command } from "@commander-js/extra-typings";
 import { defineFlags } from "../../../../cli/bench/options.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
+import { withTlsFlags } from "../../../../cli/lib/kit/connect/tls_flags.ts";
 import { expectFailure, failure } from "../../../kit/failure.ts";
 import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
 import { toPattern } from "../../../kit/text_pattern.ts";
@@ -166,4 +168,11 @@ describe("a run", () => {
     expect([JSON.parse(out).load, plans[0].rate, plans[0].durationMs]).toEqual(["m", 11_000, 200]);
     await expectFailure(runModelled("check --servers 1,3"), "check takes one value of --servers");
   });
+});
+
+test("each flag has a row, except those that all client commands share", () => {
+  const rows = readFileSync(import.meta.path, "utf8");
+  const shared = withTlsFlags(new Command()).options.map(({ long }) => long);
+  const own = defineFlags().options.map(({ long }) => long!).filter((flag) => !shared.includes(flag));
+  expect(own.filter((flag) => !new RegExp(`${flag}(?![\\w-])`).test(rows))).toEqual([]);
 });

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { plain } from "../../../../cli/lib/kit/text/style.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
+import { findCommand } from "../../../../cli/shell/find_command.ts";
+import { findFlag } from "../../../../cli/shell/parse_call.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
 import { runAll, runUntilFailure } from "../../../../cli/shell/script/run_script.ts";
@@ -64,7 +66,11 @@ const ways = {
   },
 } satisfies Record<string, (lines: readonly string[], opened: Opened) => Promise<number>>;
 
+/** The lines of all rows. */
+const triedLines: string[] = [];
+
 function testRows(names: readonly (keyof typeof ways)[], rows: readonly Row[]): void {
+  triedLines.push(...rows.flatMap(([script]) => script.split("; ")));
   for (const way of pickCases(names)) {
     for (const [script, exitCode, printed] of pickCases(rows)) {
       test(`${way}: ${script}`, async () => {
@@ -206,6 +212,9 @@ describe("znodes", () => {
     ["ls -1 /a", 0, "b | c"],
     ["ls -R /a", 0, "/a | /a/b | /a/c | /a/c/d"],
     ["ls -l --json /a", 0, '{"path":"/a","children":["b","c"],"…"dataLength":3…"stat"…'],
+    ["cp -r /a /x; ls /x/c", 0, "…4 created | [d]"],
+    ["config -s", 0, "…cZxid…"],
+    ["config -w; removewatches /zookeeper/config", 0, "…DataWatchRemoved…"],
     ["tree -L 1 /a", 0, "/a | ├── b | └── c | 3 znodes"],
     ["du -L 2 /a", 0, "7\t4\t/a | 3\t1\t/a/b | 1\t2\t/a/c | 0\t1\t/a/c/d"],
     ["du -z -n 1 /a", 0, "7\t4\t/a | 1\t2\t/a/c"],
@@ -461,4 +470,28 @@ test("help -a prints on a terminal what help prints in a pipe", async () => {
   const [terminal, pipe] = [shellOn(client, { screen: { columns: 120, paint: plain } }), shellOn(client)];
   await Promise.all([terminal.run("help -a"), pipe.run("help")]);
   expect(terminal.seen.out.split(/\s+/)).toEqual(pipe.seen.out.split(/\s+/));
+});
+
+/** Flags that need more than a row. */
+const testedApart = [
+  // In this file.
+  ...["deleteall --batch", "removewatches --local", "help --all"],
+  // In ensemble_commands_test.ts.
+  ...["config --client", "reconfig --stat"],
+  // In test/e2e/client_flags_test.ts.
+  ...["status --server", "status --timeout"],
+];
+
+test("each flag of each command has a row", () => {
+  const tried = triedLines.flatMap((line) => {
+    const [name, ...words] = line.split(" ");
+    const command = findCommand(commandTable, name)!;
+    const flags = words.map((word) => findFlag(command, word));
+    return Object.keys(command.flags).filter((long) => flags.includes(command.flags[long]))
+      .map((long) => `${command.name} --${long}`);
+  });
+  const missing = commandTable.flatMap(({ name, flags }) =>
+    Object.keys(flags).map((long) => `${name} --${long}`)
+  ).filter((flag) => !tried.includes(flag));
+  expect(missing.sort()).toEqual(testedApart.toSorted());
 });
