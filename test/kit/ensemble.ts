@@ -77,8 +77,6 @@ export interface EnsembleOptions extends LocalEnsembleOptions {
 
 /** One server of an ensemble, running or not. */
 export class Member extends LocalServer {
-  /** Apache 3.8.0 sleeps through a commit now and then until it is asked again (CommitProcessor.run). */
-  readonly pingEveryMs = 200;
   /** What it runs from its next start on. */
   flavor: Flavor;
   binary: string;
@@ -97,6 +95,14 @@ export class Member extends LocalServer {
     this.flavor = flavor;
     this.binary = options.binary ?? process.env[binaryVariable] ?? zoonBinary;
     this.#options = options;
+  }
+
+  /**
+   * Apache 3.8.0 sleeps through a commit now and then until it is asked again (CommitProcessor.run). At any
+   * other server, pings would hide a stall.
+   */
+  get pingEveryMs(): number | undefined {
+    return this.flavor === "apache-3.8" ? 200 : undefined;
   }
 
   override get label(): string {
