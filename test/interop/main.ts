@@ -40,6 +40,7 @@ const longOnly = [
   "mixed_chaos",
   "mixed_ensemble_38",
   "mixed_ensemble_39",
+  "mixed_random_faults_old",
   "reconfig_38",
   "reconfig_39",
 ].map((name) => `test/interop/${name}_test.ts`);
