@@ -94,7 +94,7 @@ function hasHeading(page: string, title: string): boolean {
   );
 }
 
-/** @param isForUsers False for the other docs, which also name the flags of tests and benchmarks. */
+/** @param isForUsers False for files that also name the flags of tests, benchmarks or other tools. */
 function findWrongAdvice(text: string, isForUsers = true): string[] {
   const calls = [...text.matchAll(call)].flatMap(([whole, rest]) => {
     const problem = checkCall(rest.trim().split(" "));
@@ -138,7 +138,9 @@ test("advice names only commands, flags and parts of the manual that exist", () 
   const files = patterns.flatMap((pattern) => [...new Bun.Glob(pattern).scanSync(root)]);
   expect(files).toContain(join("packaging", "monitoring", "alerts.yml"));
   const wrong = files.flatMap((file) =>
-    findWrongAdvice(readAdvice(file), !/^docs.(?!guide)/.test(file)).map((each) => `${file}: ${each}`)
+    findWrongAdvice(readAdvice(file), !/^docs.(?!guide)|flag_guesses/.test(file)).map((each) =>
+      `${file}: ${each}`
+    )
   );
   expect(wrong).toEqual([]);
 });
