@@ -6,8 +6,8 @@ import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.9.2. */
-const release = "7f8dbdd6";
+/** Zoon 0.10.0. */
+const release = "e39cd20c";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
