@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
+import { isProcessRunning } from "../io/process/is_running.ts";
 import type { SupervisorAnswer, SupervisorOptions, SupervisorOrder } from "./supervisor_protocol.ts";
 import { clients, linkBothWays } from "./links.ts";
 import { LocalEnsemble } from "./local_ensemble.ts";
@@ -39,16 +40,10 @@ function removeLeftovers(): void {
   for (const name of readdirSync(tmpdir())) {
     const pid = Number(directoryName.exec(name)?.[1] ?? 0);
     const directory = join(tmpdir(), name);
-    if (pid === 0 || isAlive(pid) || Date.now() - statSync(directory).mtimeMs < leftoverMsMin) continue;
+    if (pid === 0 || isProcessRunning(pid) || Date.now() - statSync(directory).mtimeMs < leftoverMsMin) {
+      continue;
+    }
     rmSync(directory, { recursive: true, force: true });
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EPERM";
   }
 }
 

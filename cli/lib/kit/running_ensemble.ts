@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { exists } from "../../../src/io/process/parent_process.ts";
+import { isProcessRunning } from "../../../src/io/process/is_running.ts";
 import { readConnectionString } from "./connect/server_addresses.ts";
 import { connectLauncher, launcherSocketName, toSocketAddress } from "./launcher_socket.ts";
 
@@ -64,7 +64,7 @@ export async function isLauncherRunning(dataDir: string): Promise<boolean> {
   if (socket !== "forbidden") return socket !== "absent";
   // A killed launcher leaves its socket behind. Another user cannot connect to find out, so check the pid.
   const pid = readPid(resolve(dataDir, launcherPidName));
-  return pid === undefined || exists(pid);
+  return pid === undefined || isProcessRunning(pid);
 }
 
 /** @returns The process id in a file; undefined if there is none. */

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } 
 import { hostname } from "node:os";
 import { dirname, join } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { isProcessRunning } from "../../../src/io/process/is_running.ts";
 import { userName } from "../../../src/io/process_info.ts";
 import { zookeeperVersion } from "../../../src/admin/version.ts";
 import type { TlsOptions } from "../../../src/client/types.ts";
@@ -103,18 +104,13 @@ function resolvePidFilePath(zooCfg: string): string {
   );
 }
 
-/** @returns The process id in the pid file, if that process is still running. */
-function findRunningPid(path: string): number | undefined {
-  const pid = existsSync(path) ? Number(normalizeText(readFileSync(path))) : 0;
-  return Number.isInteger(pid) && pid > 0 && isRunning(pid) ? pid : undefined;
-}
-
-function isRunning(pid: number): boolean {
+/** @returns The number in a pid file; undefined if there is no file. @throws If it cannot be read. */
+function readPidFile(path: string): number | undefined {
   try {
-    process.kill(pid, 0);
-    return true;
+    return Number(normalizeText(readFileSync(path)));
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EPERM";
+    if (!["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+    return undefined;
   }
 }
 
@@ -132,10 +128,10 @@ async function start(zooCfg: string): Promise<ExitCode> {
     );
   }
   const path = resolvePidFilePath(zooCfg);
+  const pid = readPidFile(path);
   writeOut("Starting zookeeper ... ");
-  const running = findRunningPid(path);
-  if (running !== undefined) {
-    writeOut(`already running as process ${running}.\n`);
+  if (pid !== undefined && isProcessRunning(pid)) {
+    writeOut(`already running as process ${pid}.\n`);
     return ExitCode.failed;
   }
   const { log, output } = openLog(zooCfg, config);
@@ -192,14 +188,14 @@ function openLog(
 
 async function stop(zooCfg: string): Promise<ExitCode> {
   const path = resolvePidFilePath(zooCfg);
+  const pid = readPidFile(path);
   writeOut("Stopping zookeeper ... ");
-  if (!existsSync(path)) return printAndSucceed(`no zookeeper to stop (could not find file ${path})\n`);
-  const pid = findRunningPid(path);
-  if (pid !== undefined) {
-    process.kill(pid, "SIGTERM");
+  if (pid === undefined) return printAndSucceed(`no zookeeper to stop (could not find file ${path})\n`);
+  if (isProcessRunning(pid)) {
+    askToStop(pid, path);
     const dueMs = performance.now() + stopMs;
-    while (isRunning(pid) && performance.now() < dueMs) await Bun.sleep(20);
-    if (isRunning(pid)) {
+    while (isProcessRunning(pid) && performance.now() < dueMs) await Bun.sleep(20);
+    if (isProcessRunning(pid)) {
       writeOut("FAILED\n");
       writeErr(`Process ${pid} is still running after ${stopMs / 1000} s\n`);
       return ExitCode.failed;
@@ -207,6 +203,20 @@ async function stop(zooCfg: string): Promise<ExitCode> {
   }
   rmSync(path, { force: true });
   return printAndSucceed("STOPPED\n");
+}
+
+/** @throws {CliError} If this user may not signal the process. */
+function askToStop(pid: number, pidFile: string): void {
+  try {
+    process.kill(pid, "SIGTERM");
+  } catch (error) {
+    // The process has just ended.
+    if ((error as NodeJS.ErrnoException).code === "ESRCH") return;
+    writeOut("FAILED\n");
+    throw failure(
+      `process ${pid} belongs to another user: stop it as that user. If it is not the server, delete ${pidFile}`,
+    );
+  }
 }
 
 async function printStatus(zooCfg: string): Promise<ExitCode> {

@@ -1,4 +1,5 @@
 import process from "node:process";
+import { isProcessRunning } from "./is_running.ts";
 
 const checkMs = 250;
 
@@ -18,19 +19,10 @@ export function watchParentPipe(): void {
 export function onParentEnd(onEnd: () => void): void {
   const timer = setInterval(() => {
     // Windows does not reparent an orphan, so its parent id never changes.
-    const isRunning = process.platform === "win32" ? exists(parent) : process.ppid === parent;
+    const isRunning = process.platform === "win32" ? isProcessRunning(parent) : process.ppid === parent;
     if (isRunning && !isPipeClosed) return;
     clearInterval(timer);
     onEnd();
   }, checkMs);
   timer.unref();
-}
-
-/** True if there is a process with this id, of any user. */
-export function exists(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== "ESRCH";
-  }
 }

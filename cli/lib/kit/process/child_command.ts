@@ -45,10 +45,7 @@ const stopCheckMs = 100;
 /** How often to check whether all processes of the command have ended, in ms. */
 const endCheckMs = 10;
 
-/**
- * Longest wait for processes after KILL, in ms. In a container without init they may stay listed after their
- * end.
- */
+/** Longest wait for processes after KILL, in ms. One that waits for a hung disk may never end. */
 const killedMsMax = 1_000;
 
 /**

@@ -1,3 +1,4 @@
+import { isProcessRunning } from "../../../../src/io/process/is_running.ts";
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
 import { listProcEntries } from "./port_owner.ts";
 
@@ -25,7 +26,18 @@ export class ProcessGroups {
     // Find the descendants before signalling: once a parent has exited, its children cannot be traced.
     if (signal !== 0) this.#findDescendantGroups();
     for (const group of this.#others) if (!trySend(-group, signal)) this.#others.delete(group);
-    return this.sendToFirst(signal) || this.#others.size > 0;
+    return (this.sendToFirst(signal) || this.#others.size > 0) && !this.#hasOnlyZombies();
+  }
+
+  /** A signal to a group of zombies succeeds, so it does not show that the group has ended. */
+  #hasOnlyZombies(): boolean {
+    const listMembers = () =>
+      listProcesses().filter(({ pid, group }) => [pid, group].includes(this.#pid) || this.#others.has(group))
+        .map(({ pid }) => pid);
+    const members = listMembers();
+    if (members.length === 0 || members.some(isProcessRunning)) return false;
+    // A member may have started another process just before it ended.
+    return listMembers().every((pid) => members.includes(pid));
   }
 
   /** A process belongs to the command if its parent, its group or its session does. */
