@@ -92,7 +92,7 @@ export class Rig {
    * @returns Machine, versions and other load, in Markdown.
    */
   surroundings(apache?: ApacheVersion): string {
-    const { cores, cpu, memoryBytes, system, runtime } = describeThisMachine();
+    const { usableCores: cores, cpu, memoryBytes, system, runtime } = describeThisMachine();
     const busy = [this.#busyBefore, busyShare()];
     const java = () => /version "([^"]+)"/.exec(spawnSync("java", ["-version"]).stderr.toString())?.[1];
     const [date, gib] = [new Date().toISOString().slice(0, 10), Math.round(memoryBytes / 2 ** 30)];

@@ -140,7 +140,7 @@ export class Bench {
       this.#trees.add(tree);
       if (first === undefined) {
         if (servers.length > 1 && !this.target.temporary) {
-          warnAboutUnrelatedServers(tree, await tree.locate(this.target));
+          warnAboutUnrelatedServers(tree, await tree.locate(this.target), load);
         }
         this.#otherTrees = await warnAboutOtherRuns(tree);
       }
@@ -180,11 +180,18 @@ function buildTreeKey({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): str
   return [keyCount, valueBytesMin, valueBytesMax].join();
 }
 
-function warnAboutUnrelatedServers({ path, hosts }: BenchTree, unrelated: readonly string[]): void {
+function warnAboutUnrelatedServers(
+  { path, hosts }: BenchTree,
+  unrelated: readonly string[],
+  { preset }: LoadPlan,
+): void {
   if (unrelated.length === 0) return;
+  const advice = preset
+    ? "Check each ensemble on its own"
+    : "To compare two ensembles, name one with -s and the other with --against";
   writeErr(
     `zoon: these servers are not one ensemble: ${path} is on ${hosts}, but not on ${unrelated.join(",")}, ` +
-      "where requests for it will fail. To compare two ensembles, name one with -s and the other with --against\n",
+      `where requests for it will fail. ${advice}\n`,
   );
 }
 

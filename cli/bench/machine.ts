@@ -1,10 +1,12 @@
 /** Describes the machine that generates the load, and measures its CPU use. */
 import { arch, cpus, loadavg, networkInterfaces, release, totalmem, type } from "node:os";
+import { basename } from "node:path";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
 import { readProcessStat, readSystemFile } from "../../src/io/process/system_file.ts";
-import { findPortOwner } from "../lib/kit/process/port_owner.ts";
+import { findListener, listProcEntries, readProcLink } from "../lib/kit/process/port_owner.ts";
 import { formatVersion } from "../lib/kit/version.ts";
+import { listQuotas, listUsableCores, type QuotaUse, readIdleMs, watchQuotas } from "./cpu_limits.ts";
 import { sumOf } from "./statistics.ts";
 
 export function describeThisMachine() {
@@ -12,6 +14,10 @@ export function describeThisMachine() {
   return {
     cpu: cores[0]?.model.trim() ?? "unknown",
     cores: cores.length,
+    /** The cores on which the bench may run. */
+    usableCores: listUsableCores().length,
+    /** The CPU quota of the bench's cgroup; undefined if there is none. */
+    quotaCores: listQuotas().at(0)?.cores,
     memoryBytes: totalmem(),
     system: `${type()} ${release()} ${arch()}`,
     /** Load average of the last minute. */
@@ -23,8 +29,12 @@ export function describeThisMachine() {
 
 /** CPU time divided by elapsed time: 1 means one fully used core. */
 export interface CpuUse {
+  /** The cores on which the bench or the servers on this machine may run. */
   readonly cores: number;
-  /** Total use of all cores, including steal time on a virtual machine. */
+  /** All cores of the machine (default: `cores`). */
+  readonly machineCores?: number;
+  readonly quota?: QuotaUse;
+  /** Total use of `cores`, including steal time on a virtual machine. */
   readonly busy: number;
   /** CPU use of the servers on this machine. Null if their processes cannot be identified. */
   readonly servers: number | null;
@@ -37,28 +47,49 @@ export async function findLocalProcesses(servers: readonly ServerAddress[]): Pro
   const own = new Set(Object.values(networkInterfaces()).flat().map((each) => each?.address));
   const pids = new Set<number>();
   for (const { host, port } of servers) {
-    const addresses = await nodeDialer.resolve(host).catch(() => []);
-    if (!addresses.some((address) => own.has(address) || address.startsWith("127."))) continue;
-    const pid = findPortOwner(port)?.pid;
-    if (pid === undefined) return null;
-    // With `zoon server --workers`, the main process or any worker may own the port.
-    const parent = Number(readProcessStat(pid)[1]);
-    const isWorker = readSystemFile(`/proc/${parent}/cmdline`).split("\0").slice(1, 3).includes("server");
-    const head = isWorker ? parent : pid;
-    const children = readSystemFile(`/proc/${head}/task/${head}/children`).match(/\d+/g) ?? [];
-    for (const each of [head, ...children]) pids.add(Number(each));
+    const addresses = (await nodeDialer.resolve(host).catch(() => []))
+      .map((address) => address === "0.0.0.0" ? "127.0.0.1" : address)
+      .filter((address) => own.has(address) || address.startsWith("127."));
+    if (addresses.length === 0) continue;
+    const owners = addresses.flatMap((address) => findListener(address, port).pid ?? []).map(findMainProcess);
+    if (owners.length === 0 || !owners.every(isServerProcess)) return null;
+    for (const pid of owners) {
+      const children = readSystemFile(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
+      for (const each of [pid, ...children]) pids.add(Number(each));
+    }
   }
   return [...pids];
 }
 
+/** With `zoon server --workers`, the main process or any worker may own the port. */
+function findMainProcess(pid: number): number {
+  const isWorker = readSystemFile(`/proc/${pid}/cmdline`).split("\0").slice(1, 3).includes("server-worker");
+  return isWorker ? Number(readProcessStat(pid)[1]) : pid;
+}
+
 /**
- * Starts to watch the cores.
+ * True for Zoon, Keeper, and any process that has Apache's jar or a transaction log open. Another program may
+ * only forward the port. The arguments prove nothing: those of a forwarder often name ZooKeeper, too.
+ */
+function isServerProcess(pid: number): boolean {
+  const names = [readSystemFile(`/proc/${pid}/comm`), basename(readProcLink(`/proc/${pid}/exe`))];
+  return names.some((name) => /^(?:zoon|clickhouse)/.test(name)) ||
+    listProcEntries(`/proc/${pid}/fd`).some((descriptor) =>
+      /\/(?:zookeeper[^/]*\.jar|version-2\/log\.[0-9a-f]+)$/.test(
+        readProcLink(`/proc/${pid}/fd/${descriptor}`),
+      )
+    );
+}
+
+/**
+ * Starts to watch the cores that the run may use.
  *
  * @returns Tells their use since then. A process that has ended counts up to the last call that found it.
  *   Those in `startedSince` that are new count with all their time.
  */
 export function watchCpu(pids: readonly number[] | null): (startedSince?: readonly number[]) => CpuUse {
-  const cores = cpus().length;
+  const cores = listUsableCores(pids ?? []);
+  const readQuota = watchQuotas();
   const before = { ms: performance.now(), idleMs: readIdleMs() };
   const first = new Map(pids?.map((pid) => [pid, readCpuMs(pid)]));
   const last = new Map(first);
@@ -70,9 +101,14 @@ export function watchCpu(pids: readonly number[] | null): (startedSince?: readon
     const elapsedMs = Math.max(1, performance.now() - before.ms);
     const used = (name: "all" | "kernel") =>
       sumOf([...last].map(([pid, times]) => times[name] - (first.get(pid)?.[name] ?? 0))) / elapsedMs;
+    const idleMs = readIdleMs();
+    // A core that has gone offline counts as busy.
+    const idle = sumOf(cores.map((core) => idleMs.get(core)! - before.idleMs.get(core)! || 0)) / elapsedMs;
     return {
-      cores,
-      busy: Math.max(0, cores - (readIdleMs() - before.idleMs) / elapsedMs),
+      cores: cores.length,
+      machineCores: idleMs.size,
+      quota: readQuota(),
+      busy: Math.max(0, cores.length - idle),
       // The time is NaN if one of the processes has already ended.
       servers: pids === null || Number.isNaN(used("all")) ? null : used("all"),
       serversKernel: used("kernel") || 0,
@@ -84,11 +120,4 @@ export function watchCpu(pids: readonly number[] | null): (startedSince?: readon
 export function readCpuMs(pid: number): { readonly all: number; readonly kernel: number } {
   const [user, kernel] = [11, 12].map((field) => Number(readProcessStat(pid)[field]) * 10);
   return { all: user + kernel, kernel };
-}
-
-function readIdleMs(): number {
-  // Linux counts I/O wait separately from other idle time.
-  const [, idle, waiting] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(readSystemFile("/proc/stat")) ?? [];
-  if (idle !== undefined) return (Number(idle) + Number(waiting)) * 10;
-  return cpus().reduce((sum, { times }) => sum + times.idle, 0);
 }

@@ -189,9 +189,11 @@ function mergeWorkerReports(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
 
 function averageCpu(rounds: readonly CpuUse[]): CpuUse | null {
   if (rounds.length === 0) return null;
-  const mean = (name: keyof CpuUse) => meanOf(rounds.map((cpu) => cpu[name] ?? NaN));
+  const mean = (name: "busy" | "servers" | "serversKernel") => meanOf(rounds.map((cpu) => cpu[name] ?? NaN));
   const servers = Number.isNaN(mean("servers")) ? null : mean("servers");
-  return { cores: rounds[0].cores, busy: mean("busy"), servers, serversKernel: mean("serversKernel") };
+  const quotas = rounds.flatMap(({ quota }) => quota ?? []);
+  const quota = quotas[0] && { ...quotas[0], throttled: meanOf(quotas.map(({ throttled }) => throttled)) };
+  return { ...rounds[0], quota, busy: mean("busy"), servers, serversKernel: mean("serversKernel") };
 }
 
 /** Aggregates intervals into whole seconds, for `--ticks`. */

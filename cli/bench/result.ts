@@ -1,10 +1,12 @@
 /** The figures of a round, as `--json` prints them. All other formats are made from these. */
 import { measureRequests } from "./figures.ts";
+import { inFlightMax } from "./load/layout.ts";
 import { isLock } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import type { Tally } from "./load/tally.ts";
 import type { OutageFigures } from "./outage.ts";
 import type { Outcome } from "./outcome.ts";
+import { describeThrottling, nameUsableCores } from "./report/cores.ts";
 import { formatInteger, formatSeconds } from "./report/numbers.ts";
 import { roundToThousandths, sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
@@ -19,6 +21,11 @@ const busyShare = 0.8;
  * by the load.
  */
 const othersShare = 0.25;
+/**
+ * A CPU quota counts as a bottleneck if it throttled this share of its periods. A short burst, such as a
+ * snapshot, can use up a quota that is otherwise ample.
+ */
+const throttledShare = 0.1;
 /** An open loop counts as on schedule if it reached this fraction of the requested rate. */
 export const keptShare = 0.95;
 /** Periods without a success, and stalls, are reported only if they last at least this long. */
@@ -107,12 +114,18 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
 /** CPU use by consumer; 1 is one core. `others` includes servers on this machine if `servers` is null. */
 function computeCpuUse(outcome: Outcome, all: Tally) {
   if (outcome.cpu === null || outcome.measuredMs < cpuMinMs) return null;
-  const { cores, busy, servers, serversKernel } = outcome.cpu;
+  const { cores, machineCores, quota, busy, servers, serversKernel } = outcome.cpu;
   const generator = outcome.sum(({ cpuShare }) => cpuShare);
   const others = Math.max(0, busy - generator - (servers ?? 0));
   const saturated = busy >= busyShare * cores;
   return {
     cores,
+    machineCores,
+    quota: quota && {
+      cores: quota.cores,
+      throttled: roundToThousandths(quota.throttled),
+      wasLimit: quota.throttled >= throttledShare,
+    },
     generator: roundToThousandths(generator),
     servers: servers === null ? null : roundToThousandths(servers),
     others: roundToThousandths(others),
@@ -150,7 +163,7 @@ function findProblem(outcome: Outcome, all: Tally): string | null {
 
 function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   const remarks: string[] = [];
-  const { rate, inFlight } = outcome.load;
+  const { rate, inFlight, preset } = outcome.load;
   const { fromMs, ms } = outcome.measureLongestSilence();
   // Do not report an outage if a stall of the load generator itself explains it.
   if (ms >= computeOutageThresholdMs(outcome.load) && outcome.findMax(({ stallMs }) => stallMs) < 0.9 * ms) {
@@ -167,10 +180,10 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   }
   const reached = outcome.computeRate(all);
   if (rate !== null && outcome.measuredMs > 0 && reached < keptShare * rate) {
+    const advice = preset || inFlight >= inFlightMax ? "" : ": a higher --in-flight may raise the rate";
     const hint = all.errors.NOTSENT === undefined || ms >= remarkableMs
       ? ""
-      : ` Each connection was limited to ${formatInteger(inFlight)} in flight: ` +
-        "a higher --in-flight may raise the rate.";
+      : ` Each connection was limited to ${formatInteger(inFlight)} in flight${advice}.`;
     remarks.push(
       `The load asked for ${formatInteger(rate)}/s, and ${formatInteger(reached)}/s succeeded.${hint}`,
     );
@@ -192,9 +205,13 @@ function listDisturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof compute
       `The load generator itself stalled for ${formatSeconds(stallMs)}. The latencies include that.`,
     );
   }
+  if (cpu?.quota?.throttled && !cpu.quota.wasLimit) {
+    remarks.push(`The CPU quota ${describeThrottling(cpu.quota.throttled)}. The latencies include that.`);
+  }
   if (cpu?.othersWereLimit) {
+    const cores = nameUsableCores(cpu) ?? `its ${cpu.cores} cores`;
     remarks.push(
-      `${machineSaturated}, and other work took ${cpu.others.toFixed(1)} of its ${cpu.cores} cores: ` +
+      `${machineSaturated}, and other work took ${cpu.others.toFixed(1)} of ${cores}: ` +
         "that limited the result. Measure again when the machine is idle.",
     );
   }
@@ -218,6 +235,7 @@ export function buildParameters(load: LoadPlan) {
     warmUpMs: load.warmUpMs,
     sessionTimeoutMs: load.sessionTimeoutMs,
     seed: load.seed,
+    ...load.preset && { preset: load.preset },
     ...load.ensemble && { ensemble: load.ensemble },
   };
 }

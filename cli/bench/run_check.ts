@@ -34,8 +34,13 @@ export function runCheck(
   const valueSize = [{ min: valueBytes, max: valueBytes }];
   // Allow enough requests in flight to ride out a server pause: they are then late, not unsent.
   const load = { connections: [connections], keys: [keys], valueSize, rate: [rate], inFlight: [1000] };
+  const question = readQuestion({ ...flags, ...load });
+  const variants = question.variants.map((each) => ({
+    ...each,
+    load: { ...each.load, preset: "check" as const },
+  }));
   return runBench(flags, {
-    question: { ...readQuestion({ ...flags, ...load }), goal: { conditions, rateMin } },
+    question: { ...question, variants, goal: { conditions, rateMin } },
     buildFormats(report, presentation) {
       const [{ hosts }] = report.clusters;
       const result = report.results.at(0);

@@ -37,6 +37,8 @@ const result = z.object({
   generator: z.object({ saturated: z.boolean() }).optional(),
   cpu: z.object({
     cores: amount,
+    machineCores: amount.optional(),
+    quota: z.object({ cores: amount, throttled: amount, wasLimit: z.boolean() }).optional(),
     generator: amount.default(0),
     servers: amount.nullable().default(null),
     others: amount,
@@ -57,6 +59,8 @@ const run = z.object({
   machine: z.object({
     cpu: z.string(),
     cores: amount,
+    usableCores: amount.optional(),
+    quotaCores: amount.optional(),
     memoryBytes: amount,
     system: z.string(),
     generator: z.string(),
@@ -74,6 +78,7 @@ const run = z.object({
     ops: amount.nullable(),
     durationMs: amount.nullable(),
     seed: amount.optional(),
+    preset: z.literal("check").optional(),
     ensemble: z.object({
       servers: amount,
       observers: amount.optional(),
@@ -137,6 +142,8 @@ export function readSavedRun(file: string): SavedRun {
     throw refuse(`it has several loads, which differ in ${data.series.flag}. Save one of them`);
   }
   if (data.clusters.length > 1) throw refuse("it is already a comparison, made with --against");
+  // In earlier releases, only this field shows a run of `zoon bench check`.
+  if (Object.hasOwn(json as object, "profile")) data.parameters.preset = "check";
   return data.stopped === undefined ? markStoppedRuns(data) : data;
 }
 

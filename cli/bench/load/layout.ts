@@ -16,6 +16,9 @@ export const keyCountMax = 10_000_000;
 const createDirectories = 256;
 /** Maximum number of connections, since the names of created znodes have five digits for the connection. */
 export const connectionsMax = 99_999;
+/** Limits of `--in-flight` and `--workers`. */
+export const inFlightMax = 10_000;
+export const workersMax = 64;
 
 export function keyPath(root: string, depth: number, key: number): string {
   return `${keyDirectory(root, depth, key)}/${padDigits(key % keysPerDirectory, 2)}`;

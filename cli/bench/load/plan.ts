@@ -41,6 +41,8 @@ export interface LoadPlan {
   /** Number of the round, from 1 (default: 1). */
   readonly round?: number;
   readonly workers: number;
+  /** Set for `zoon bench check`, which has no flags for the load or for its servers. */
+  readonly preset?: "check";
   /** The servers to start. Set only with `--servers`. */
   readonly ensemble?: EnsemblePlan;
 }

@@ -239,6 +239,8 @@ function suggestRemedy(sides: readonly Side[], method: Method): string {
     return `Measure ${names} again: an earlier release counted up to 1 ms of its own timer as latency.`;
   }
   const longer = parameters.ops === null ? "a longer --duration" : "more --ops";
-  // Both sides of `--against` have the same settings for TLS.
-  return `Measure both with ${longer}${differInTls(sides) ? "" : ", or alternately with --against"}.`;
+  // Both sides of `--against` have the same settings for TLS. `check` and runs with faults refuse the flag.
+  const canAlternate = !differInTls(sides) &&
+    !sides.some(({ parameters, faults, failover }) => parameters.preset || faults || failover);
+  return `Measure both with ${longer}${canAlternate ? ", or alternately with --against" : ""}.`;
 }

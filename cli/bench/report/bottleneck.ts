@@ -1,8 +1,10 @@
-/** Says what limited a run, if the figures show it: the generator, the disk, or the shared cores. */
+/** Says what limited a run, if the figures show it: a CPU quota, the generator, shared cores or the disk. */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Side } from "../comparison.ts";
 import { pluralizeOperations } from "../goal.ts";
+import { workersMax } from "../load/layout.ts";
 import { causesFsyncs, isLock } from "../load/operations.ts";
+import { describeThrottling, formatQuota, nameUsableCores } from "./cores.ts";
 import { joinWords } from "./names.ts";
 import { formatMilliseconds } from "./numbers.ts";
 
@@ -32,11 +34,18 @@ export function describeBottlenecks(sides: readonly Side[]): string {
 
 function findBottleneck(side: Side, sides: readonly Side[]): Bottleneck | undefined {
   const { generator, cpu } = side.total;
+  if (cpu?.quota?.wasLimit) {
+    return {
+      claim: "The CPU quota limited the run",
+      evidence: `it allows ${formatQuota(cpu.quota.cores)}, and ${describeThrottling(cpu.quota.throttled)}`,
+      advice: "Raise the CPU limit of this container or service.",
+    };
+  }
   if (generator?.saturated) {
     return {
       claim: "The bench's load generator limited the run",
       evidence: "it used a whole core",
-      advice: "Try more --workers.",
+      advice: adviseOnGenerator(side),
     };
   }
   // If the servers' processes cannot be identified, they count as other work.
@@ -46,11 +55,19 @@ function findBottleneck(side: Side, sides: readonly Side[]): Bottleneck | undefi
   const users = cpu.servers === null
     ? "the servers, the bench and any other work"
     : "the servers and the bench";
+  const cores = nameUsableCores(cpu) ?? `this machine's ${formatCount(cpu.cores, "core")}`;
   return {
     claim: "Shared cores limited the run",
-    evidence: `${users} saturated this machine's ${formatCount(cpu.cores, "core")}`,
+    evidence: `${users} saturated ${cores}`,
     advice: "Results will differ on dedicated machines.",
   };
+}
+
+/** @returns "" if the run accepts no more workers. */
+function adviseOnGenerator({ parameters: { preset, mix, workers, connections }, machine }: Side): string {
+  if (preset || Object.keys(mix).some(isLock) || workers >= Math.min(connections, workersMax)) return "";
+  const { cores = Infinity, usableCores = cores, quotaCores = cores } = machine ?? {};
+  return workers < Math.min(usableCores, quotaCores) ? "Try more --workers." : "Give the bench more cores.";
 }
 
 /** @returns The times of a write and of an fsync; undefined unless the disk limited the writes. */
@@ -60,7 +77,8 @@ export function measureDiskBoundWrite({ total: { fsyncMs, operations, cpu }, par
   // A lock's latency includes waiting for all other connections, so use the time per hand-over instead.
   const writeMs = isLock(write.operation) ? 1000 / write.opsPerSecond : write.p50Ms;
   // A CPU-starved server also reports slow fsyncs. In that case trust only the delay of `--fsync-delay`.
-  const diskMs = cpu?.saturated ? parameters.ensemble?.fsyncDelayMs ?? 0 : fsyncMs;
+  const isStarved = cpu?.saturated || cpu?.quota?.wasLimit;
+  const diskMs = isStarved ? parameters.ensemble?.fsyncDelayMs ?? 0 : fsyncMs;
   return writeMs > fsyncsPerWriteMax * diskMs
     ? undefined
     : { operation: write.operation, writeMs, fsyncMs, diskMs };
@@ -74,7 +92,8 @@ function findSlowDisk(side: Side, sides: readonly Side[]): Bottleneck | undefine
   const isTopic = sides.some(({ parameters: { ensemble } }) =>
     ensemble?.fsyncDelayMs || ensemble?.set.some((setting) => setting.startsWith("forceSync"))
   );
-  const remedy = sides[0].parameters.ensemble ? "add --set forceSync=no" : "set forceSync=no on test servers";
+  const { ensemble, preset } = sides[0].parameters;
+  const remedy = ensemble && !preset ? "add --set forceSync=no" : "set forceSync=no on test servers";
   return {
     claim: `The disk limited the ${writes}`,
     evidence: `fsyncs took ${formatMilliseconds(fsyncMs)} ms, ` +

@@ -7,6 +7,7 @@ import { causesFsyncs, hasValues, isLock, mustRunAlone } from "../load/operation
 import { lostConnectionsEnd, machineSaturated, notComplete, type Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
+import { formatQuota } from "./cores.ts";
 import type { Chart } from "./charts.ts";
 import { formatMilliseconds, formatSeconds } from "./numbers.ts";
 import type { Report } from "./report.ts";
@@ -118,10 +119,11 @@ export function describeLogGrowth({ clusters: [{ written, temporary }] }: SavedR
   ]];
 }
 
-export function warnIfInMemory({ clusters: [{ temporary }] }: SavedRun): string[] {
+export function warnIfInMemory({ clusters: [{ temporary }], parameters }: SavedRun): string[] {
   if (!temporary?.isInMemory) return [];
+  const where = parameters.preset ? "in TMPDIR" : "with --data-dir";
   return [
-    `${temporary.directory} is in memory, so writes look faster than on a disk. Name a directory on a disk with --data-dir.`,
+    `${temporary.directory} is in memory, so writes look faster than on a disk. Name a directory on a disk ${where}.`,
   ];
 }
 
@@ -146,9 +148,15 @@ export function describeCpuUse([result, ...others]: readonly Result[]): Fact[] {
 
 export function describeMachine({ machine, date, parameters: { seed } }: SavedRun, side = ""): Fact[] {
   if (machine === undefined || date === undefined) return [[`machine${side}`, "not saved"]];
-  const { cores, cpu, memoryBytes, system, generator } = machine;
+  const { cores, usableCores = cores, quotaCores, cpu, memoryBytes, system, generator } = machine;
+  const parts = [
+    `${usableCores < cores ? `${usableCores} of ` : ""}${formatCount(cores, "core")} (${cpu})`,
+    ...quotaCores === undefined ? [] : [`CPU quota of ${formatQuota(quotaCores)}`],
+    formatBytes(memoryBytes),
+    system,
+  ];
   return [
-    [`machine${side}`, `${formatCount(cores, "core")} (${cpu}), ${formatBytes(memoryBytes)}, ${system}`],
+    [`machine${side}`, parts.join(", ")],
     [
       `date${side}`,
       `${date.slice(0, 16).replace("T", " ")} UTC, by ${generator.split(" (")[0]}, seed ${seed}`,

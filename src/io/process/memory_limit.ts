@@ -1,4 +1,5 @@
 import { totalmem } from "node:os";
+import { findCgroup } from "./cgroup.ts";
 import { readSystemFile } from "./system_file.ts";
 
 /** The memory available to this process. */
@@ -36,16 +37,9 @@ export function memoryLimit(configured?: number): number {
  * @returns The lowest limit of this process's control group and those above it; Infinity for none.
  */
 export function cgroupMemoryLimit(read: (path: string) => string): number {
-  const groups = read("/proc/self/cgroup");
-  const version1 = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(.*)$/m.exec(groups)?.[1];
-  const root = version1 === undefined ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory";
-  // In a container the group's own directory is often mounted as the root.
-  const directories = [root];
-  for (const name of (version1 ?? /^0::(.*)$/m.exec(groups)?.[1] ?? "").split("/")) {
-    if (name !== "") directories.push(`${directories.at(-1)}/${name}`);
-  }
+  const { version, directories } = findCgroup("memory", read);
   const limits = directories.flatMap((directory) =>
-    version1 === undefined
+    version === 2
       // Above `memory.high` the kernel throttles a process so much that it is unusable.
       ? [read(`${directory}/memory.max`), read(`${directory}/memory.high`)]
       : [

@@ -20,6 +20,8 @@ export interface Behaviour {
   readonly latencyMs?: (isWrite: boolean, index: number) => number;
   /** Refused requests in each tick (default: 0). */
   readonly refused?: number;
+  /** Requests in each tick that were due and not sent (default: 0). */
+  readonly unsent?: number;
   readonly end?: Partial<WorkerEnd>;
   /** If true, the user presses Ctrl-C. */
   readonly isInterrupted?: boolean;
@@ -82,7 +84,7 @@ export async function runInVirtualTime(words: string) {
 /** The operations of the mix take turns. */
 function countTick(
   { mix, rate }: BenchPlan,
-  { capacity = 2000, latencyMs, refused = 0 }: Behaviour,
+  { capacity = 2000, latencyMs, refused = 0, unsent = 0 }: Behaviour,
   ms: number,
 ): Counters {
   const counters = new Counters();
@@ -92,5 +94,6 @@ function countTick(
     counters.recordSuccess(operationNames.indexOf(operation), latencyMs?.(isWrite(operation), index) ?? 1);
   }
   if (refused > 0) counters.recordFailure(operationNames.indexOf(mix[0].operation), "NOAUTH", refused);
+  if (unsent > 0) counters.recordFailure(operationNames.indexOf(mix[0].operation), "NOTSENT", unsent);
   return counters;
 }

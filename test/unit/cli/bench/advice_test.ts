@@ -1,11 +1,15 @@
 /** What a report advises on rounds and warm-ups, and what happens if one follows that advice. */
-import { describe, expect, spyOn, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { afterAll, beforeAll, describe, expect, spyOn, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
+import * as machine from "../../../../cli/bench/machine.ts";
+import { readQuestion } from "../../../../cli/bench/question.ts";
+import { warnIfInMemory } from "../../../../cli/bench/report/presentation.ts";
 import { sumOf } from "../../../../cli/bench/statistics.ts";
 import * as target from "../../../../cli/bench/target.ts";
 import { pickCases, slowTest } from "../../../kit/quick_run.ts";
 import { makeTempPath } from "../../../kit/temporary.ts";
-import { type Model, runModelled, serverA, serverB } from "./_modelled_run.ts";
+import { type Model, runInVirtualTime, runModelled, serverA, serverB } from "./_modelled_run.ts";
+import { outcomeOf, roundOf, runOf } from "./_outcome.ts";
 
 const zoon = "3.9.7-zoon-0.8.0";
 const tooShort = /too short for Zoon to batch.* Measure with (--.*)\.$/m;
@@ -110,4 +114,64 @@ describe("the advice against noise", () => {
     const { out } = await run(`--mix set ${words}`, { model: noisy });
     expect(tooNoisy.exec(out)?.[1]).toBe(advice);
   });
+});
+
+describe("advice names only flags that the same run accepts", () => {
+  const busyGenerator: Model = () => ({ end: { cpuShare: 0.95 } });
+  let cores: Disposable;
+  beforeAll(() => {
+    const large = { ...machine.describeThisMachine(), cores: 128, usableCores: 128, quotaCores: undefined };
+    cores = spyOn(machine, "describeThisMachine").mockReturnValue(large);
+  });
+  afterAll(() => cores[Symbol.dispose]());
+  const listFlags = (text: string): string[] => text.match(/--[a-z-]+/g) ?? [];
+
+  test.each([
+    ["", ["--workers"]],
+    ["--mix lock", []],
+    ["--mix herd-lock", []],
+    ["--connections 1", []],
+    ["--connections 100 --workers 64", []],
+  ])("if the generator limits the run with '%s'", async (words, flags) => {
+    const { out } = await run(`--duration 1s ${words}`.trim(), { fsyncMs: 1, model: busyGenerator });
+    expect(listFlags(/load generator limited the run.*/.exec(out)![0])).toEqual(flags);
+  });
+
+  test.each([
+    ["check --load l", []],
+    ["--rate 55k --in-flight 1000", ["--in-flight", "--workers"]],
+    ["--rate 55k --in-flight 10k", ["--workers"]],
+  ])("if %s misses its rate", async (words, flags) => {
+    const model: Model = () => ({ unsent: 10, end: { cpuShare: 0.95 } });
+    const { out } = await runModelled(`${words} -s ${serverA} --duration 1s`, model);
+    expect(out).toContain("Each connection was limited to");
+    expect(listFlags(out)).toEqual(flags);
+  });
+
+  test("if check starts its own servers", () => {
+    const question = readQuestion({ servers: [3] });
+    const outcome = outcomeOf({ sets: 10, ms: 40 });
+    const { report, presentation } = runOf(
+      { ...question, variants: [{ label: "A", load: { ...question.variants[0].load, preset: "check" } }] },
+      [[roundOf(outcome, { fsyncMs: 20 })]],
+    );
+    expect(presentation.bottleneck).toStartWith("The disk limited the sets");
+    expect(listFlags(presentation.bottleneck)).toEqual([]);
+    const clusters = [{ ...report.clusters[0], temporary: { directory: "/tmp", isInMemory: true } }];
+    expect(warnIfInMemory({ ...report, clusters, parameters: { ...report.parameters, preset: "check" } }))
+      .toEqual([expect.stringContaining("on a disk in TMPDIR")]);
+  });
+
+  test.each([["check", []], ["--rate 1k", ["--workers", "--against"]]])(
+    "if two saved runs of %s are compared, also from an earlier release",
+    async (words, flags) => {
+      let requests = 0;
+      const model: Model = () => ({ latencyMs: () => 1 + requests++ % 700 / 100, end: { cpuShare: 0.95 } });
+      const { out } = await runModelled(`${words} -s ${serverA} --duration 2s --json`, model);
+      const file = makeTempPath();
+      writeFileSync(file, out.replace(/,\s*"preset": ?"check"/g, ""));
+      const compared = await runInVirtualTime(`compare ${file} ${file} --fail-if-slower 1%`);
+      expect(listFlags(compared.out).sort()).toEqual(["--duration", ...flags].sort());
+    },
+  );
 });
