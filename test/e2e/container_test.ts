@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
@@ -147,4 +148,39 @@ test("with a supplied zoo.cfg, no variable without effect stops the server", asy
     expect((await run.stop()).code).toBe(0);
     expect(readFileSync(join(root, "myid"), "utf8")).toBe("2\n");
   }
+});
+
+test("a file with logins is not replaced, and the printed zoo.cfg uses it", async () => {
+  const root = makeTempDir();
+  const jaas = "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob=own; };\n";
+  writeFileSync(join(root, "zoo_jaas.conf"), jaas);
+  const env = {
+    ZOO_CONF_DIR: root,
+    ZOO_DATA_DIR: root,
+    ZOO_PORT_NUMBER: "0",
+    ZOO_CFG_clientPortAddress: "127.0.0.1",
+    ZOO_ADMINSERVER_ENABLED: "no",
+    ZOO_ENABLE_AUTH: "yes",
+    ZOO_SERVER_USERS: "ann",
+    ZOO_SERVER_PASSWORDS: "secret",
+  };
+  expect(runProcessSync([zoonBinary, "container"], { env })).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/zoo_jaas.conf: it exists.* remove it.*"zoon container --print"/),
+  });
+  writeFileSync(join(root, "zoo.cfg"), runProcessSync([zoonBinary, "container", "--print"], { env }).out);
+  const run = startProcess([zoonBinary, "container"], { env });
+  await run.line(readyPattern);
+  expect((await run.stop()).code).toBe(0);
+  expect(readFileSync(join(root, "zoo_jaas.conf"), "utf8")).toBe(jaas);
+});
+
+test.each(["zoo.cfg", "myid"])("a %s that is a link to nothing is named with its target", (name) => {
+  const root = makeTempDir();
+  symlinkSync("/not/mounted", join(root, name));
+  expect(runProcessSync([zoonBinary, "container"], { env: { ZOO_CONF_DIR: root, ZOO_DATA_DIR: root } }))
+    .toMatchObject({
+      code: 1,
+      err: expect.stringContaining(`${name}: it is a link to /not/mounted, which does not exist`),
+    });
 });

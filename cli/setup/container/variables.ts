@@ -119,13 +119,15 @@ export function buildContainerFiles(
       "must be set to this server's position in ZOOKEEPER_SERVERS, starting at 1",
     );
   }
-  // With only a port for TLS, Confluent's image opens no other. Lines of the official image have the port
-  // themselves.
-  const hasPort = [...servers, ...extra].some((line) => /^server\.\d.*;/.test(line)) ||
-    (port === undefined && variables.get("ZOOKEEPER_SECURE_CLIENT_PORT") !== undefined);
   const userKeys = new Set(
     [...flagKeys, ...[...given, ...extra].map(parseConfigKey)].map((key) => findKnownKey(key) ?? key),
   );
+  // The official image opens a plain port only if a server's line has one; its line for a lone server does.
+  // With only a port for TLS, Confluent's image opens no other.
+  const hasTlsPort = userKeys.has("secureClientPort") || variables.isYes("ZOO_TLS_CLIENT_ENABLE");
+  const isTlsOnly = port === undefined && (variables.get("ZOOKEEPER_SECURE_CLIENT_PORT") !== undefined ||
+    (listsServers && hasTlsPort && !userKeys.has("clientPortAddress")));
+  const hasPort = isTlsOnly || [...servers, ...extra].some((line) => /^server\.\d.*;/.test(line));
   const lines = [
     `dataDir=${dataDir}`,
     ...(dataLogDir === undefined ? [] : [`dataLogDir=${dataLogDir}`]),
@@ -159,7 +161,7 @@ export function readLogLevel(variables: Variables): { logLevel: LogLevel; warnin
 }
 
 function parseConfigKey(line: string): string {
-  return line.split("=")[0];
+  return line.split(/[=:]/)[0];
 }
 
 function buildSettingLines(variables: Variables): string[] {

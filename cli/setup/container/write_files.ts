@@ -1,8 +1,10 @@
-import { existsSync, mkdirSync, unlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, mkdirSync, readlinkSync, unlinkSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { failure } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import type { Plan } from "./plan.ts";
+
+const loginsName = "zoo_jaas.conf";
 
 /**
  * Writes zoo.cfg and the file with its logins unless a zoo.cfg is supplied, and myid unless it exists.
@@ -19,7 +21,7 @@ export function writeFiles(
   const myid = join(dataDir, "myid");
   const texts = new Map<string, string>();
   if (files !== undefined) {
-    if (files.logins !== undefined) texts.set(join(dirname(zooCfg), "zoo_jaas.conf"), files.logins);
+    if (files.logins !== undefined) texts.set(join(dirname(zooCfg), loginsName), files.logins);
     texts.set(zooCfg, files.zooCfg);
   }
   if (!skipsMyid && !existsSync(myid)) texts.set(myid, `${myId}\n`);
@@ -44,13 +46,25 @@ function writeNewFile(path: string, text: string, isData: boolean): void {
     // The file may contain passwords.
     writeFileSync(path, text, { flag: "wx", mode: 0o600 });
   } catch (error) {
-    const reason = explainFailedWrite(error as NodeJS.ErrnoException, dirname(path), isData);
+    const reason = explainFailedWrite(error as NodeJS.ErrnoException, path, isData);
     throw failure(`cannot write ${path}: ${reason}`);
   }
 }
 
 /** @returns The cause, and what to do. */
-function explainFailedWrite(error: NodeJS.ErrnoException, directory: string, isData: boolean): string {
+function explainFailedWrite(error: NodeJS.ErrnoException, path: string, isData: boolean): string {
+  if (error.code === "EEXIST" && error.syscall === "open") {
+    if (!existsSync(path)) {
+      return `it is a link to ${
+        readlinkSync(path)
+      }, which does not exist; mount that file, or remove the link`;
+    }
+    if (basename(path) === loginsName) {
+      return "it exists, and the variables for logins would replace it. To use their logins, remove it or its mount. " +
+        'To use the file, put a zoo.cfg beside it: "zoon container --print" prints one that names the file';
+    }
+  }
+  const directory = dirname(path);
   const orOwn = isData ? "" : ", or mount your own zoo.cfg";
   if (error.code === "EROFS") {
     const volume = isData

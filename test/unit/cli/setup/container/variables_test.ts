@@ -54,6 +54,39 @@ describe("the official image's variables", () => {
   });
 });
 
+describe("the plain port of a server with TLS", () => {
+  const list = "server.1=a:2888:3888 server.2=b:2888:3888";
+  const tls = "secureClientPort=2281 ssl.keyStore.location=/k.jks ssl.trustStore.location=/t.jks";
+  const stores = { ZOO_TLS_CLIENT_KEYSTORE_FILE: "/k.jks", ZOO_TLS_CLIENT_TRUSTSTORE_FILE: "/t.jks" };
+
+  test.each<Record<string, string>>([
+    { ZOO_SERVERS: list, ZOO_CFG_EXTRA: tls },
+    { ZOO_SERVERS: list, ZOO_CFG_EXTRA: tls.replace("=", ":") },
+    { ZOO_CFG_EXTRA: `${list} ${tls}` },
+    { ZOO_SERVERS: list, ZOO_CFG_secureClientPort: "2281", ZOO_CFG_EXTRA: tls.replace(/\S+/, "") },
+    { ZOO_SERVERS: list, ZOO_TLS_CLIENT_ENABLE: "yes", ...stores },
+  ])("is closed if the list of servers has no client ports: %j", (variables) => {
+    const { client, tls } = configOf(variables);
+    expect([client, tls?.port === undefined]).toEqual([undefined, false]);
+  });
+
+  test.each<Record<string, string>>([
+    { ZOO_CFG_EXTRA: tls },
+    { ZOO_CFG_EXTRA: tls, ZOO_STANDALONE_ENABLED: "false" },
+    { ZOO_CFG_EXTRA: tls, ZOO_SERVERS: "server.1=a:2888:3888;2181 server.2=b:2888:3888;2181" },
+    { ZOO_CFG_EXTRA: tls, ZOO_SERVERS: list, ZOO_PORT_NUMBER: "2181" },
+    { ZOO_CFG_EXTRA: `${tls} clientPort=2181`, ZOO_SERVERS: list },
+    { ZOO_CFG_EXTRA: `${tls} clientPortAddress=127.0.0.1`, ZOO_SERVERS: list },
+    { ZOO_SERVERS: "a:2888:3888,b:2888:3888", ZOO_TLS_CLIENT_ENABLE: "yes", ...stores },
+  ])("is open if the user or the other image opens it: %j", (variables) => {
+    expect(configOf(variables).client?.port).toBe(2181);
+  });
+});
+
+test("without TLS, a list of servers without client ports gets port 2181", () => {
+  expect(configOf({ ZOO_SERVERS: "server.1=a:2888:3888 server.2=b:2888:3888" }).client?.port).toBe(2181);
+});
+
 describe("Bitnami's variables", () => {
   test("servers are counted from 1 unless they carry an id, and get the client port", () => {
     const variables = { ZOO_PORT_NUMBER: "12181", ZOO_SERVERS: "a:2888:3888::3,b:2888:3888:observer" };
