@@ -9,7 +9,7 @@
  */
 import "reflect-metadata/lite";
 import { X509Certificate } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, renameSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { normalizeText } from "../../../src/base/text.ts";
 import { openPrivateKey } from "../../../src/io/tls/private_key.ts";
@@ -244,10 +244,22 @@ function readPemFile(path: string): string {
   }
 }
 
-/** Replaces a file atomically, so that a running server never reads half of it. @throws {CliError} */
+/**
+ * Replaces a file atomically, so that a running server never reads half of it. A link is followed, and the
+ * file keeps its owner and group.
+ *
+ * @param mode For a new file, and for one that was open to all users. Any other keeps its mode.
+ * @throws {CliError}
+ */
 function writePemFile(path: string, text: string, mode: number): void {
   try {
-    writeAtomically(path, text, { mode, ignoresUmask: true });
+    const old = statSync(path, { throwIfNoEntry: false });
+    writeAtomically(old ? realpathSync(path) : path, text, {
+      mode: old && (old.mode & 0o007) === 0 ? old.mode & 0o777 : mode,
+      ignoresUmask: true,
+      owner: old,
+      mustStayReadable: true,
+    });
   } catch (error) {
     throw failure(`cannot write ${path}: ${describeFileError(error)}`);
   }

@@ -1,23 +1,57 @@
 import { randomBytes } from "node:crypto";
-import { chmodSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  fsyncSync,
+  openSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, format } from "node:path";
+
+interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+interface FileOptions {
+  readonly mode?: number;
+  readonly ignoresUmask?: boolean;
+  /** The owner and group that the file gets, if this user may give it away (default: this user). */
+  readonly owner?: Owner;
+  /** True if the write must fail rather than keep `owner` or the group from reading the file. */
+  readonly mustStayReadable?: boolean;
+}
 
 /**
  * Puts a new file in the place of `path`. Readers never see a part of it, and after a failure the earlier
  * file stays. The new file inherits nothing from the earlier one.
  *
- * @throws The system's error.
+ * @throws The system's error, or an error that names an owner that cannot be kept.
  */
-export function writeAtomically(
-  path: string,
-  content: string | Uint8Array,
-  { mode = 0o666, ignoresUmask = false } = {},
-): void {
+export function writeAtomically(path: string, content: string | Uint8Array, options: FileOptions = {}): void {
+  const { mode = 0o666, ignoresUmask, owner, mustStayReadable } = options;
   // The file's own name may be as long as the system allows, so nothing is appended to it.
   const partial = format({ dir: dirname(path), base: `zoon-${randomBytes(6).toString("hex")}.part` });
   try {
-    writeFileSync(partial, content, { mode, flag: "wx", flush: true });
-    if (ignoresUmask) chmodSync(partial, mode);
+    const file = openSync(partial, "wx", mode);
+    try {
+      if (owner && !giveAway(file, owner, mode) && mustStayReadable) {
+        throw new Error(
+          `this user cannot keep its owner ${owner.uid}:${owner.gid}; run as that user or as root`,
+        );
+      }
+      if (ignoresUmask) fchmodSync(file, mode);
+      writeFileSync(file, content);
+      fsyncSync(file);
+    } finally {
+      closeSync(file);
+    }
     renameSync(partial, path);
   } catch (error) {
     rmSync(partial, { force: true });
@@ -25,11 +59,23 @@ export function writeAtomically(
   }
 }
 
+/** Changes the owner of an open file. @returns False if that owner or group cannot read the file now. */
+function giveAway(file: number, { uid, gid }: Owner, mode: number): boolean {
+  const own = fstatSync(file);
+  try {
+    if (own.uid !== uid || own.gid !== gid) fchownSync(file, uid, gid);
+    return true;
+  } catch {
+    const [isForGroup, isForAll] = [(mode & 0o040) !== 0, (mode & 0o004) !== 0];
+    return isForAll || (own.uid === uid && !isForGroup);
+  }
+}
+
 /**
  * Writes to a path that the user has named, atomically where that is possible. A symbolic link is followed,
  * and a device or pipe is written directly.
  *
- * @param mode For a new file. One that exists keeps its own.
+ * @param mode For a new file. One that exists keeps its own, and its owner if that is permitted.
  * @throws The system's error.
  */
 export function replaceFile(path: string, text: string, mode: number): void {
@@ -40,7 +86,11 @@ export function replaceFile(path: string, text: string, mode: number): void {
   }
   const target = present === undefined ? path : realpathSync(path);
   try {
-    writeAtomically(target, text, { mode: present?.mode ?? mode });
+    writeAtomically(
+      target,
+      text,
+      present ? { mode: present.mode & 0o777, ignoresUmask: true, owner: present } : { mode },
+    );
   } catch (error) {
     const { code = "" } = error as NodeJS.ErrnoException;
     // Fall back to writing in place: the directory may be read-only, or the file may be a bind mount.

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeAtomically } from "../../../../../cli/lib/kit/files/replace_file.ts";
+import { replaceFile, writeAtomically } from "../../../../../cli/lib/kit/files/replace_file.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 test("a file with a name of 255 characters is written and replaced", () => {
@@ -18,4 +18,13 @@ test("a write that fails leaves no temporary file", () => {
   mkdirSync(join(directory, "taken"));
   expect(() => writeAtomically(join(directory, "taken"), "text")).toThrow();
   expect(readdirSync(directory)).toEqual(["taken"]);
+});
+
+test.skipIf(process.getuid?.() !== 0)("a file that root replaces keeps its owner and its mode", () => {
+  const path = join(makeTempDir(), "export.json");
+  writeFileSync(path, "old");
+  chownSync(path, 1234, 5678);
+  chmodSync(path, 0o660);
+  replaceFile(path, "new", 0o600);
+  expect(statSync(path)).toMatchObject({ uid: 1234, gid: 5678, mode: 0o100660, size: 3 });
 });

@@ -1,8 +1,20 @@
 import "reflect-metadata/lite";
-import { beforeEach, describe, expect, test } from "bun:test";
+import { beforeEach, describe, expect, spyOn, test } from "bun:test";
 import { slowTest } from "../../../../kit/quick_run.ts";
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import * as fs from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { CertificateFiles, checkNames } from "../../../../../cli/lib/server_files/certificate_files.ts";
 import { parseServerNames } from "../../../../../cli/setup/certificates/run.ts";
@@ -144,4 +156,57 @@ test.each(["zk1:2181", "", "a b", "../zk1", "zk1/x", "-x"])("%p is no host", (te
 test("a name has one file", () => {
   expect(() => checkNames(["zk1", "ca"])).toThrow("belongs to the certificate authority");
   expect(() => checkNames(["zk1", "zk1"])).toThrow("named twice");
+});
+
+describe.skipIf(process.platform === "win32")("a renewed certificate", () => {
+  const isRoot = process.getuid?.() === 0;
+
+  async function issue() {
+    const files = await CertificateFiles.open(directory, terms);
+    const { path } = await files.ensureCertificate({ name: "a" }, terms);
+    return { path, renew: () => files.ensureCertificate({ name: "a" }, renewal) };
+  }
+
+  test("is written through a link", async () => {
+    const { path, renew } = await issue();
+    const target = join(makeTempDir(), "server.pem");
+    renameSync(path, target);
+    symlinkSync(target, path);
+    const before = readFileSync(target, "utf8");
+    await renew();
+    expect(lstatSync(path).isSymbolicLink()).toBe(true);
+    expect(readFileSync(target, "utf8")).not.toBe(before);
+  });
+
+  test.each([["640", "640"], ["400", "400"], ["644", "600"]])("with mode %s gets %s", async (old, now) => {
+    const { path, renew } = await issue();
+    chmodSync(path, parseInt(old, 8));
+    await renew();
+    expect(modeOf("a.pem").toString(8)).toBe(now);
+  });
+
+  test.skipIf(!isRoot)("keeps its owner and group", async () => {
+    const { path, renew } = await issue();
+    chownSync(path, 1234, 5678);
+    await renew();
+    expect(statSync(path)).toMatchObject({ uid: 1234, gid: 5678 });
+  });
+
+  test.skipIf(!isRoot).each([
+    [1234, 0, "600", "refused"],
+    [0, 5678, "640", "refused"],
+    [0, 5678, "600", "renewed"],
+  ])("of %d:%d with mode %s is %s if the owner cannot be kept", async (uid, gid, mode, expected) => {
+    const { path, renew } = await issue();
+    chownSync(path, uid, gid);
+    chmodSync(path, parseInt(mode, 8));
+    const before = readFileSync(path, "utf8");
+    using _chown = spyOn(fs, "fchownSync").mockImplementation(() => {
+      throw Object.assign(new Error("EPERM"), { code: "EPERM", syscall: "fchown" });
+    });
+    const said = await renew().then(({ state }) => state, ({ message }) => message);
+    expect(said).toContain(expected === "refused" ? `cannot keep its owner ${uid}:${gid}` : expected);
+    expect(readFileSync(path, "utf8") === before).toBe(expected === "refused");
+    expect(readdirSync(directory).sort()).toEqual(["a.pem", "ca.key", "ca.pem"]);
+  });
 });
