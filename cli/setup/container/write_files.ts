@@ -55,9 +55,8 @@ function writeNewFile(path: string, text: string, isData: boolean): void {
 function explainFailedWrite(error: NodeJS.ErrnoException, path: string, isData: boolean): string {
   if (error.code === "EEXIST" && error.syscall === "open") {
     if (!existsSync(path)) {
-      return `it is a link to ${
-        readlinkSync(path)
-      }, which does not exist; mount that file, or remove the link`;
+      const target = readlinkSync(path);
+      return `it is a link to ${target}, which does not exist; mount that file, or remove the link`;
     }
     if (basename(path) === loginsName) {
       return "it exists, and the variables for logins would replace it. To use their logins, remove it or its mount. " +
