@@ -63,7 +63,7 @@ const addressOf = (view: NodeJS.TypedArray): bigint => BigInt(ptr(view));
  * A `gss_buffer_desc` or `gss_OID_desc`, and the bytes it points to. Both structs hold a length and a
  * pointer.
  */
-class Buffer {
+class GssBuffer {
   readonly struct = new BigUint64Array(2);
   readonly #bytes: Uint8Array;
 
@@ -94,7 +94,7 @@ function load(): void {
 }
 
 /** @returns A copy of what the library wrote into a buffer. Frees the library's memory. */
-function copyAndFreeBuffer({ struct }: Buffer): Uint8Array {
+function copyAndFreeBuffer({ struct }: GssBuffer): Uint8Array {
   const length = Number(struct[0]);
   const bytes = length === 0
     ? new Uint8Array(0)
@@ -108,7 +108,7 @@ const isError = (status: number) => (status & errorMask) !== 0;
 /** @returns The library's own text for the last error of this thread. */
 function describeStatus(status: number, minor: Memory): string {
   const words = [[status, 1], [Number(minor[0] & 0xffffffffn), 2]].map(([code, kind]) => {
-    const message = new Buffer();
+    const message = new GssBuffer();
     gss.gss_display_status(cell(), code, kind, 0n, cell(), message.struct);
     return new TextDecoder().decode(copyAndFreeBuffer(message));
   });
@@ -121,12 +121,12 @@ function checkStatus(status: number, minor: Memory, what: string): void {
 }
 
 /** Type of names that have the form `service/host@REALM` (GSS_KRB5_NT_PRINCIPAL_NAME). */
-const principalName = new Buffer(Uint8Array.fromHex("2a864886f71201020201"));
-const kerberos = new Buffer(Uint8Array.fromHex("2a864886f712010202"));
+const principalName = new GssBuffer(Uint8Array.fromHex("2a864886f71201020201"));
+const kerberos = new GssBuffer(Uint8Array.fromHex("2a864886f712010202"));
 
 function importName(principal: string): Memory {
   const [minor, name] = [cell(), cell()];
-  const input = new Buffer(text.encode(principal));
+  const input = new GssBuffer(text.encode(principal));
   const status = gss.gss_import_name(minor, input.struct, principalName.struct, name);
   checkStatus(status, minor, `principal ${principal}`);
   return name;
@@ -134,7 +134,7 @@ function importName(principal: string): Memory {
 
 /** @returns A name as text. Frees the library's memory. */
 function formatAndFreeName(name: Memory): string {
-  const shown = new Buffer();
+  const shown = new GssBuffer();
   gss.gss_display_name(cell(), name[0], shown.struct, 0n);
   gss.gss_release_name(cell(), name);
   return new TextDecoder().decode(copyAndFreeBuffer(shown));
@@ -222,14 +222,14 @@ abstract class Context implements GssContext {
   abstract step(token: Uint8Array): Uint8Array;
 
   wrap(message: Uint8Array): Uint8Array {
-    const [minor, input, output] = [cell(), new Buffer(message), new Buffer()];
+    const [minor, input, output] = [cell(), new GssBuffer(message), new GssBuffer()];
     const status = gss.gss_wrap(minor, this.context[0], 0, 0, input.struct, 0n, output.struct);
     checkStatus(status, minor, "cannot wrap a message");
     return copyAndFreeBuffer(output);
   }
 
   unwrap(token: Uint8Array): Uint8Array {
-    const [minor, input, output] = [cell(), new Buffer(token), new Buffer()];
+    const [minor, input, output] = [cell(), new GssBuffer(token), new GssBuffer()];
     const status = gss.gss_unwrap(minor, this.context[0], input.struct, output.struct, 0n, 0n);
     checkStatus(status, minor, "a login message failed its integrity check");
     return copyAndFreeBuffer(output);
@@ -257,7 +257,7 @@ class AcceptingContext extends Context {
   }
 
   #accept(token: Uint8Array, what: string, mayTryNewestKey: boolean): Uint8Array {
-    const [minor, name, input, output] = [cell(), cell(), new Buffer(token), new Buffer()];
+    const [minor, name, input, output] = [cell(), cell(), new GssBuffer(token), new GssBuffer()];
     const status = gss.gss_accept_sec_context(
       minor,
       this.context,
@@ -300,7 +300,7 @@ export class InitiatingContext extends Context {
   }
 
   step(token: Uint8Array): Uint8Array {
-    const [minor, input, output, lifetime] = [cell(), new Buffer(token), new Buffer(), cell()];
+    const [minor, input, output, lifetime] = [cell(), new GssBuffer(token), new GssBuffer(), cell()];
     const status = gss.gss_init_sec_context(
       minor,
       this.#credential[0],
