@@ -34,7 +34,9 @@ async function routeHelp(words: string[]): Promise<string[]> {
 
 async function main(): Promise<void> {
   scheduleNormalJitPolicy();
-  const words = await routeHelp(await resolveArguments(process.argv0, process.argv.slice(2)));
+  const given = process.argv.slice(2);
+  // A thread has the name of its process, but arguments of its own.
+  const words = await routeHelp(Bun.isMainThread ? await resolveArguments(process.argv0, given) : given);
   if (changingCommands.has(words[0])) continueIfOutputFails();
   const { groups, hidden } = await loadCommands(words[0]);
   const advice = isUnknownCommand(words[0])
