@@ -95,10 +95,6 @@ export class DigestServer {
     if (!Object.hasOwn(this.#passwords, user)) {
       return makeRefusal(`no password is configured for user ${user}`);
     }
-    const authorizationId = fields.get("authzid");
-    if ((authorizationId ?? user) !== user) {
-      return makeRefusal(`user ${user} asks to act as ${authorizationId}`);
-    }
     const login = {
       user,
       realm: name,
@@ -106,7 +102,8 @@ export class DigestServer {
       nonce: this.#nonce,
       cnonce: fields.get("cnonce") ?? "",
       uri,
-      authorizationId,
+      // The name that a client asks to act as is only hashed. As in Apache, the client stays `user`.
+      authorizationId: fields.get("authzid"),
     };
     // Java's clients hash the name and the password as Latin-1, each if possible. Others hash UTF-8.
     for (const encode of [encodeLatin1OrUtf8, encodeUtf8]) {

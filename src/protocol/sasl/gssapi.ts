@@ -6,7 +6,8 @@
  *    name.
  * 2. The server offers to go on without a security layer: a message of 4 bytes, `1 0 0 0`, wrapped by the
  *    library.
- * 3. The client accepts with the same message. It may append a name to act as, which must be its own.
+ * 3. The client accepts with the same message. It may append a name to act as. The server ignores that name,
+ *    as Apache does: a client is who its ticket says.
  *
  * A security layer would encrypt what follows. ZooKeeper never uses one.
  */
@@ -103,17 +104,10 @@ export class GssapiServer {
       }
       case "offer":
         return this.#offerNoSecurityLayer();
-      case "choice": {
-        const choice = context.unwrap(token);
-        if (choice[0] !== noLayer[0]) {
-          return { kind: "refused", reason: `${context.peer} asks for a security layer` };
-        }
-        const authorizationId = new TextDecoder().decode(choice.subarray(noLayer.length));
-        if (authorizationId !== "" && authorizationId !== context.peer) {
-          return { kind: "refused", reason: `${context.peer} asks to act as ${authorizationId}` };
-        }
-        return { kind: "done", principal: context.peer };
-      }
+      case "choice":
+        return context.unwrap(token)[0] === noLayer[0]
+          ? { kind: "done", principal: context.peer }
+          : { kind: "refused", reason: `${context.peer} asks for a security layer` };
       case "over":
         return { kind: "refused", reason: "an unexpected token after the login" };
     }

@@ -1,4 +1,5 @@
 import { describe, expect, mock, test } from "bun:test";
+import { createHash } from "node:crypto";
 import {
   clientRealm,
   DigestClient,
@@ -126,7 +127,7 @@ function beginLogin(clientSeed = 2) {
 }
 
 test.each([
-  [/$/, ',authzid="qp"', "user bob asks to act as qp"],
+  [/$/, ',authzid="qp"', "user bob: wrong password"],
   [/username="bob",/, "", "no user name"],
   [/bob/, "toString", "no password is configured for user toString"],
   [/^/, 'username="qp",', "a token that is not a DIGEST-MD5 response"],
@@ -140,6 +141,18 @@ test.each([
 ])("a right answer is refused if %p becomes %p", (from, to, reason) => {
   const { one, answer } = beginLogin();
   expect(one.step(bytes(answer.replace(from, to)))).toEqual({ kind: "refused", reason });
+});
+
+test("a client that asks to act as another user stays who it is", () => {
+  const hash = (...parts: (string | Buffer)[]) =>
+    createHash("md5").update(Buffer.concat(parts.map((part) => Buffer.from(part)))).digest();
+  const { one, answer } = beginLogin();
+  const [nonce, cnonce] = [/\bnonce="(.*?)"/, /cnonce="(.*?)"/].map((field) => field.exec(answer)![1]);
+  const secret = hash(hash("bob:zk-sasl-md5:bob secret"), `:${nonce}:${cnonce}:qp`).toHex();
+  const request = hash("AUTHENTICATE:zookeeper/zk-sasl-md5").toHex();
+  const response = hash(`${secret}:${nonce}:00000001:${cnonce}:auth:${request}`).toHex();
+  const asksForQp = answer.replace(/response=\w+/, `response=${response},authzid="qp"`);
+  expect(one.step(bytes(asksForQp))).toMatchObject({ kind: "done", user: "bob" });
 });
 
 test("a challenge allows one guess", () => {

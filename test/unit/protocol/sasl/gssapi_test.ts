@@ -92,15 +92,17 @@ test("a server refuses passwords, forgeries, security layers and a second login"
   }
 });
 
-test("a client may ask to act as itself, and as nobody else", () => {
-  const choose = (name: string) => {
+test.each(["", "ada/laptop@ZOON.TEST", "root"])(
+  "a client that asks to act as %p is who its ticket says",
+  (name) => {
     const server = new GssapiServer(new FakeContext([["request", ""]]));
     server.step(bytes("request"));
-    return server.step(bytes(`W\u0001\0\0\0${name}`));
-  };
-  expect(choose("ada/laptop@ZOON.TEST").kind).toBe("done");
-  expect(choose("root")).toEqual({ kind: "refused", reason: "ada/laptop@ZOON.TEST asks to act as root" });
-});
+    expect(server.step(bytes(`W\u0001\0\0\0${name}`))).toEqual({
+      kind: "done",
+      principal: "ada/laptop@ZOON.TEST",
+    });
+  },
+);
 
 test("a client leaves a server that it cannot trust", async () => {
   const begun = async () => {
