@@ -1,7 +1,8 @@
-/** Texts about failed TLS handshakes between servers, shared by the server and the CLI. */
+/** Texts about failed TLS handshakes and logins between servers, shared by the server and the CLI. */
 import type { FailedHandshake } from "../base/network.ts";
 
 export const handshakeRemedy = "correct the certificates, the trust stores or the ssl.quorum settings";
+export const loginRemedy = "correct the keytabs, the passwords or the quorum.auth settings";
 
 export function describeFailedHandshakes(failures: readonly FailedHandshake[]): string {
   const causes = [...Map.groupBy(failures, ({ reason }) => reason)]

@@ -162,6 +162,8 @@ export const timeouts = {
     /** Timeouts for dialling a follower's port, which gets two attempts, and a silent voter's port. */
     followerDialMs: 700,
     voterDialMs: 1000,
+    /** How long a failed login between servers is named as the reason for a wait. */
+    failedLoginMs: 10_000,
   },
 
   /** With `readonlymode.enabled`: reads are served after this time without a leader, or after one tick. */

@@ -1,5 +1,5 @@
 /** Kerberos through the system's library, MIT's libgssapi_krb5. It is loaded on first use. */
-import { dlopen, type Pointer, ptr, toArrayBuffer } from "bun:ffi";
+import { CString, dlopen, type Pointer, ptr, read, toArrayBuffer } from "bun:ffi";
 import type { KerberosSection } from "../config/jaas.ts";
 import { type GssContext, GssError } from "../protocol/sasl/gssapi.ts";
 import { clearKeyVersion } from "./kerberos_token.ts";
@@ -13,7 +13,7 @@ const symbols = {
   gss_import_name: { args: ["ptr", "ptr", "ptr", "ptr"], returns: "u32" },
   gss_canonicalize_name: { args: ["ptr", "u64", "ptr", "ptr"], returns: "u32" },
   gss_acquire_cred_from: {
-    args: ["ptr", "u64", "u32", "u64", "i32", "ptr", "ptr", "u64", "u64"],
+    args: ["ptr", "u64", "u32", "ptr", "i32", "ptr", "ptr", "u64", "ptr"],
     returns: "u32",
   },
   gss_store_cred_into: {
@@ -41,6 +41,8 @@ const symbols = {
   krb5_free_context: { args: ["u64"], returns: "void" },
   krb5_cc_resolve: { args: ["u64", "ptr", "ptr"], returns: "i32" },
   krb5_cc_destroy: { args: ["u64", "u64"], returns: "i32" },
+  krb5_get_host_realm: { args: ["u64", "ptr", "ptr"], returns: "i32" },
+  krb5_free_host_realm: { args: ["u64", "u64"], returns: "i32" },
 } as const;
 
 type Library = ReturnType<typeof dlopen<typeof symbols>>["symbols"];
@@ -50,6 +52,8 @@ const errorMask = 0xffff0000;
 const continueNeeded = 1;
 /** The minor status if the keytab has no key with the ticket's version number (KRB5KRB_AP_ERR_BADKEYVER). */
 const noSuchKeyVersion = 0x96c73a2cn;
+/** The minor status if the KDC has refused a key (KRB5KDC_ERR_PREAUTH_FAILED). */
+const preauthenticationFailed = 0x96c73a18n;
 const [forInitiating, forAccepting] = [1, 2];
 /** Mutual authentication, and detection of replayed, reordered and changed messages. */
 const requestFlags = 2 | 4 | 8 | 32;
@@ -115,14 +119,22 @@ function describeStatus(status: number, minor: Memory): string {
   return words.filter((word) => word !== "").join(", ");
 }
 
+/** The KDC has refused the key in a keytab, and may count that towards locking the account. */
+export class WrongKeyError extends GssError {}
+
 /** @throws {GssError} If `status` is an error. */
 function checkStatus(status: number, minor: Memory, what: string): void {
-  if (isError(status)) throw new GssError(`${what}: ${describeStatus(status, minor)}`);
+  if (!isError(status)) return;
+  const message = `${what}: ${describeStatus(status, minor)}`;
+  if (minor[0] !== preauthenticationFailed) throw new GssError(message);
+  throw new WrongKeyError(`${message}. Replace the keytab by one with the current key`);
 }
 
 /** Type of names that have the form `service/host@REALM` (GSS_KRB5_NT_PRINCIPAL_NAME). */
 const principalName = new GssBuffer(Uint8Array.fromHex("2a864886f71201020201"));
 const kerberos = new GssBuffer(Uint8Array.fromHex("2a864886f712010202"));
+/** A `gss_OID_set_desc`. By default the library would try a wrong key once for each of its mechanisms. */
+const onlyKerberos = new BigUint64Array([1n, addressOf(kerberos.struct)]);
 
 function importName(principal: string): Memory {
   const [minor, name] = [cell(), cell()];
@@ -150,6 +162,29 @@ export function findRealm(principal: string): string {
   return formatAndFreeName(whole).replace(/.*@/s, "");
 }
 
+/** Calls `use` with a `krb5_context`. @returns Undefined if the library cannot make one. */
+function withLibraryContext<T>(use: (context: bigint) => T): T | undefined {
+  load();
+  const context = cell();
+  if (gss.krb5_init_context(context) !== 0) return undefined;
+  const result = use(context[0]);
+  gss.krb5_free_context(context[0]);
+  return result;
+}
+
+/** Adds the realm that `[domain_realm]` in krb5.conf gives the host of `service/host`, if there is one. */
+function addHostRealm(principal: string): string {
+  const host = /^[^/@]+\/([^/@]+)$/.exec(principal)?.[1];
+  const realm = host && withLibraryContext((context) => {
+    const realms = cell();
+    if (gss.krb5_get_host_realm(context, cString(host), realms) !== 0) return undefined;
+    const first = new CString(read.ptr(Number(realms[0]) as Pointer) as Pointer).toString();
+    gss.krb5_free_host_realm(context, realms[0]);
+    return first;
+  });
+  return realm ? `${principal}@${realm}` : principal;
+}
+
 /** Where the library finds keys and tickets, by its own names for these places. */
 type Places = Readonly<Partial<Record<"keytab" | "client_keytab" | "ccache", string>>>;
 
@@ -173,12 +208,14 @@ class CredentialStore {
 /**
  * @param principal Undefined for the owner of the cached tickets.
  * @param target Names the other side in the message, if there is no principal to name.
+ * @param lifetime Gets the time until the credential expires, in seconds.
  */
 function acquireCredential(
   principal: string | undefined,
   usage: number,
   places: Places,
   target = "",
+  lifetime: Memory | null = null,
 ): Memory {
   load();
   const [minor, credential, store] = [cell(), cell(), new CredentialStore(places)];
@@ -187,12 +224,12 @@ function acquireCredential(
     minor,
     name[0],
     0xffffffff,
-    0n,
+    usage === forInitiating ? onlyKerberos : null,
     usage,
     store.struct,
     credential,
     0n,
-    0n,
+    lifetime,
   );
   gss.gss_release_name(cell(), name);
   const keyTab = places.keytab ?? places.client_keytab;
@@ -296,7 +333,7 @@ export class InitiatingContext extends Context {
     super();
     this.#credential = credential;
     this.peer = target;
-    this.#target = importName(target);
+    this.#target = importName(addHostRealm(target));
   }
 
   step(token: Uint8Array): Uint8Array {
@@ -323,23 +360,6 @@ export class InitiatingContext extends Context {
     return next;
   }
 
-  /** Copies the tickets that this login has used into a cache in memory. */
-  copyTicketsTo(cache: string): void {
-    const [minor, store] = [cell(), new CredentialStore({ ccache: `MEMORY:${cache}` })];
-    const status = gss.gss_store_cred_into(
-      minor,
-      this.#credential[0],
-      forInitiating,
-      kerberos.struct,
-      1,
-      0,
-      store.struct,
-      0n,
-      0n,
-    );
-    checkStatus(status, minor, `cannot keep the ticket for ${this.peer}`);
-  }
-
   override close(): void {
     super.close();
     gss.gss_release_name(cell(), this.#target);
@@ -362,23 +382,45 @@ export function createKerberosAcceptor(
 }
 
 /**
- * Makes the client's side of a new login. It may block this thread while the library asks the Kerberos server
- * (KDC).
+ * Makes the client's side of a login with the tickets of `kinit`. Its first step may block this thread while
+ * the library asks the Kerberos server (KDC).
  *
  * @param target Principal of the server.
- * @param section The client's principal. Without one: the user who ran `kinit`.
- * @param cache Name of the cache in memory for tickets that were got with the keytab. Default: the principal.
+ * @param principal Undefined for the user who ran `kinit`.
  * @throws {GssError}
  */
-export function createKerberosInitiator(
-  target: string,
-  { principal, keyTab }: KerberosSection,
-  cache = principal,
-): InitiatingContext {
-  const places = principal === undefined || keyTab === undefined
-    ? {}
-    : { client_keytab: keyTab, ccache: `MEMORY:${cache}` };
-  return new InitiatingContext(acquireCredential(principal, forInitiating, places, target), target);
+export function createKinitInitiator(target: string, principal: string | undefined): InitiatingContext {
+  return new InitiatingContext(acquireCredential(principal, forInitiating, {}, target), target);
+}
+
+/**
+ * Puts a ticket-granting ticket into a new cache in memory. With a keytab, it blocks this thread while the
+ * library asks the KDC. Without one, it copies the tickets of `kinit`.
+ *
+ * @param target Names the other side in the message, if there is no principal to name.
+ * @returns Time until the ticket expires, in seconds.
+ * @throws {GssError}
+ */
+export function fillCache(cache: string, { principal, keyTab }: KerberosSection, target: string): number {
+  const [minor, lifetime, ccache] = [cell(), cell(), `MEMORY:${cache}`];
+  const hasKey = principal !== undefined && keyTab !== undefined;
+  const places = hasKey ? { client_keytab: keyTab, ccache } : {};
+  const credential = acquireCredential(principal, forInitiating, places, target, lifetime);
+  const store = new CredentialStore({ ccache });
+  const status = hasKey ? 0 : gss.gss_store_cred_into(
+    minor,
+    credential[0],
+    forInitiating,
+    kerberos.struct,
+    1,
+    0,
+    store.struct,
+    0n,
+    0n,
+  );
+  gss.gss_release_cred(cell(), credential);
+  checkStatus(status, minor, `cannot keep the ticket for ${target}`);
+  return Number(lifetime[0]);
 }
 
 /**
@@ -395,11 +437,10 @@ export function createCachedInitiator(target: string, cache: string): Initiating
 
 /** Frees a cache in memory. */
 export function destroyCache(cache: string): void {
-  load();
-  const [context, handle] = [cell(), cell()];
-  if (gss.krb5_init_context(context) !== 0) return;
-  if (gss.krb5_cc_resolve(context[0], cString(`MEMORY:${cache}`), handle) === 0) {
-    gss.krb5_cc_destroy(context[0], handle[0]);
-  }
-  gss.krb5_free_context(context[0]);
+  withLibraryContext((context) => {
+    const handle = cell();
+    if (gss.krb5_cc_resolve(context, cString(`MEMORY:${cache}`), handle) === 0) {
+      gss.krb5_cc_destroy(context, handle[0]);
+    }
+  });
 }

@@ -1,24 +1,31 @@
 /**
- * Logins to other servers by Kerberos.
+ * Kerberos tickets for logins to servers.
  *
  * The system's library blocks the calling thread while it asks the Kerberos server (KDC) for a ticket, for a
  * minute if that is silent. A server must not block its event loop, and an election must not need the KDC:
  *
  * 1. A second thread gets a ticket for each other member, into a new cache in memory that all threads share.
  * 2. The main thread logs in with that cache. It has no key, so the library cannot renew the ticket there.
- * 3. After half of the ticket's lifetime, a thread gets the next one. The old one is used until that arrives.
+ * 3. When {@link isTicketDue} says so, a thread gets the next ticket. The old one is used until that arrives.
+ *
+ * A command with a keytab does the same on its main thread. Left to itself, the library would try a wrong key
+ * at each login.
  */
+import { statSync } from "node:fs";
 import { z } from "zod/mini";
+import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { KerberosSection } from "../config/jaas.ts";
 import { type GssClientContext, GssError } from "../protocol/sasl/gssapi.ts";
 import type { PeerTickets } from "../replication/peer_logins.ts";
 import {
   createCachedInitiator,
-  createKerberosInitiator,
   destroyCache,
+  fillCache,
   type InitiatingContext,
+  WrongKeyError,
 } from "./gssapi.ts";
+import { isTicketDue, type WrongKey } from "./kerberos_schedule.ts";
 
 /** Hidden command that runs {@link getTicket}. Its argument is the ticket request as JSON. */
 const ticketCommand = "kerberos-ticket";
@@ -33,123 +40,165 @@ const orderSchema = z.object({
 /** The thread's reply. The time is wall time, as in a ticket. */
 const answerSchema = z.union([
   z.object({ expiresAtMs: z.number() }),
-  z.object({ problem: z.string() }),
+  z.object({ problem: z.string(), isKeyWrong: z.optional(z.boolean()) }),
 ]);
+type Answer = z.infer<typeof answerSchema>;
 
-/** Shortest time between two requests for one ticket in the background, in ms. */
-const retryMsMin = 1000;
-/** Longest time from a failed request to the next one, in ms. */
-const retryMsMax = 30_000;
+/** Stands for the ticket-granting ticket, with which the library gets a ticket for any server. */
+export const anyServer = "any server";
 
 let cacheCount = 0;
 
-/** The ticket for one other server. */
+/** The ticket for one target. */
 class Ticket {
-  readonly #target: string;
-  readonly #own: KerberosSection;
-  readonly #logger: Logger;
-  #cache: string | undefined;
-  #expiresAtMs = 0;
-  #renewAtMs = 0;
-  #renewal: Promise<void> | undefined;
-  #hasFailed = false;
+  cache: string | undefined;
+  expiresAtMs = 0;
+  answeredMs = -Infinity;
+  problem: string | undefined;
+  hasLoginFailed = false;
+  renewal: Promise<void> | undefined;
+}
 
-  constructor(target: string, own: KerberosSection, logger: Logger) {
-    this.#target = target;
+/** The tickets of one principal. */
+export class KerberosTickets implements PeerTickets {
+  readonly #own: KerberosSection;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #ask: (order: string) => Answer | Promise<Answer>;
+  readonly #tickets = new Map<string, Ticket>();
+  #wrongKey: WrongKey & { readonly problem: string } | undefined;
+  /** Requests run one after the other, so that only the first one tries a wrong key. */
+  #lastRenewal = Promise.resolve();
+
+  /** @param ask Runs {@link getTicket}. */
+  constructor(
+    own: KerberosSection,
+    clock: Clock,
+    logger: Logger,
+    ask: (order: string) => Answer | Promise<Answer> = askOnThread,
+  ) {
     this.#own = own;
+    this.#clock = clock;
     this.#logger = logger;
+    this.#ask = ask;
   }
 
-  renewIfDue(): void {
-    // The log has the reason of a failure.
-    if (Date.now() >= this.#renewAtMs) this.#renew().catch(() => {});
+  /** @returns A promise for the end of the request, if there is one. */
+  renewIfDue(target: string): Promise<void> | undefined {
+    const ticket = this.#findTicket(target);
+    if (ticket.renewal === undefined && this.#isDue(ticket)) {
+      ticket.renewal = this.#lastRenewal = this.#lastRenewal
+        .then(() => this.#isDue(ticket) ? this.#fetch(target, ticket) : undefined)
+        .catch((error: Error) => void (ticket.problem = error.message))
+        .finally(() => ticket.renewal = undefined);
+    }
+    return ticket.renewal;
+  }
+
+  onLoginFailed(target: string): void {
+    this.#findTicket(target).hasLoginFailed = true;
+  }
+
+  beginLogin(target: string, ticketTarget = target): GssClientContext {
+    let context: InitiatingContext | null = null;
+    return {
+      get isEstablished() {
+        return context?.isEstablished === true;
+      },
+      step: async (token) =>
+        (context ??= createCachedInitiator(target, await this.#findCache(ticketTarget))).step(token),
+      wrap: (message) => context!.wrap(message),
+      unwrap: (token) => context!.unwrap(token),
+      close: () => context?.close(),
+    };
   }
 
   /** Waits for the KDC only if there is no valid ticket. @throws {GssError} */
-  async beginLogin(): Promise<InitiatingContext> {
-    if (Date.now() >= this.#expiresAtMs) await this.#renew();
+  async #findCache(target: string): Promise<string> {
+    const ticket = this.#findTicket(target);
+    if (this.#clock.wallMs() >= ticket.expiresAtMs) {
+      ticket.hasLoginFailed = true;
+      await this.renewIfDue(target);
+    }
     // With an expired ticket, the library would ask the KDC on this thread.
-    if (Date.now() >= this.#expiresAtMs) throw new GssError(`the ticket for ${this.#target} has expired`);
-    return createCachedInitiator(this.#target, this.#cache!);
+    if (this.#clock.wallMs() < ticket.expiresAtMs) return ticket.cache!;
+    throw new GssError(this.#wrongKey?.problem ?? ticket.problem ?? `the ticket for ${target} has expired`);
   }
 
-  #renew(): Promise<void> {
-    return this.#renewal ??= this.#fetch().finally(() => this.#renewal = undefined);
+  #findTicket(target: string): Ticket {
+    if (!this.#tickets.has(target)) this.#tickets.set(target, new Ticket());
+    return this.#tickets.get(target)!;
   }
 
-  async #fetch(): Promise<void> {
-    const [target, { principal, keyTab }, old] = [this.#target, this.#own, this.#cache];
-    const cache = `zoon-${++cacheCount}`;
-    const answer = await askOnThread({ target, principal, keyTab, cache });
-    const hasFailed = "problem" in answer;
-    if (!hasFailed) [this.#cache, this.#expiresAtMs] = [cache, answer.expiresAtMs];
-    const leftMs = this.#expiresAtMs - Date.now();
-    const halfMs = leftMs > 0 ? Math.max(retryMsMin, leftMs / 2) : retryMsMax;
-    this.#renewAtMs = Date.now() + (hasFailed ? Math.min(retryMsMax, halfMs) : halfMs);
-    const fields = { target, seconds: Math.max(0, Math.floor(leftMs / 1000)) };
-    if (!hasFailed) {
-      this.#logger[this.#hasFailed ? "info" : "debug"]("Got a Kerberos ticket for another server", fields);
-    } else if (!this.#hasFailed) {
+  #isDue(ticket: Ticket): boolean {
+    return isTicketDue(ticket, this.#wrongKey, {
+      ms: this.#clock.monotonicMs(),
+      leftMs: ticket.expiresAtMs - this.#clock.wallMs(),
+      keyTabMs: this.#wrongKey && this.#readKeyTabTime(),
+    });
+  }
+
+  #readKeyTabTime(): number | undefined {
+    try {
+      return statSync(this.#own.keyTab ?? "").mtimeMs;
+    } catch {
+      return undefined;
+    }
+  }
+
+  async #fetch(target: string, ticket: Ticket): Promise<void> {
+    const { principal, keyTab } = this.#own;
+    const [cache, keyTabMs, hadFailed] = [`zoon-${++cacheCount}`, this.#readKeyTabTime(), !!ticket.problem];
+    const answer = await this.#ask(JSON.stringify({ target, principal, keyTab, cache }));
+    [ticket.answeredMs, ticket.hasLoginFailed] = [this.#clock.monotonicMs(), false];
+    const countSeconds = () => Math.max(0, Math.floor((ticket.expiresAtMs - this.#clock.wallMs()) / 1000));
+    if ("expiresAtMs" in answer) {
+      if (ticket.cache !== undefined) destroyCache(ticket.cache);
+      [ticket.cache, ticket.expiresAtMs, ticket.problem] = [cache, answer.expiresAtMs, undefined];
+      this.#wrongKey = undefined;
+      const fields = { target, seconds: countSeconds() };
+      return this.#logger[hadFailed ? "info" : "debug"]("Got a Kerberos ticket for another server", fields);
+    }
+    const { problem, isKeyWrong } = answer;
+    ticket.problem = problem;
+    this.#wrongKey = isKeyWrong ? { refusedMs: ticket.answeredMs, keyTabMs, problem } : undefined;
+    if (!hadFailed || isKeyWrong) {
       this.#logger.warn("Cannot get a new Kerberos ticket for another server. Elections need a valid one", {
         target,
-        secondsLeft: fields.seconds,
-        reason: answer.problem,
+        secondsLeft: countSeconds(),
+        reason: problem,
       });
     }
-    this.#hasFailed = hasFailed;
-    const unused = hasFailed ? cache : old;
-    if (unused !== undefined) destroyCache(unused);
-    if (hasFailed) throw new GssError(answer.problem);
+    destroyCache(cache);
   }
-}
-
-/** Makes the tickets with which this server logs in to other servers. */
-export function createPeerTickets(own: KerberosSection, logger: Logger): PeerTickets {
-  const tickets = new Map<string, Ticket>();
-  const findTicket = (target: string) => {
-    if (!tickets.has(target)) tickets.set(target, new Ticket(target, own, logger));
-    return tickets.get(target)!;
-  };
-  return {
-    renewIfDue: (target) => findTicket(target).renewIfDue(),
-    beginLogin(target): GssClientContext {
-      let context: InitiatingContext | null = null;
-      return {
-        get isEstablished() {
-          return context?.isEstablished === true;
-        },
-        step: async (token) => (context ??= await findTicket(target).beginLogin()).step(token),
-        wrap: (message) => context!.wrap(message),
-        unwrap: (token) => context!.unwrap(token),
-        close: () => context?.close(),
-      };
-    },
-  };
 }
 
 /** Gets a ticket; blocks its thread. @returns The answer for the main thread. */
-export function getTicket(order: string): z.infer<typeof answerSchema> {
+export function getTicket(order: string): Answer {
   const { target, principal, keyTab, cache } = orderSchema.parse(JSON.parse(order));
   let context: InitiatingContext | undefined;
   try {
-    context = createKerberosInitiator(target, { principal, keyTab }, cache);
-    context.step(new Uint8Array(0));
-    // The next `kinit` removes this ticket from the user's cache.
-    if (principal === undefined || keyTab === undefined) context.copyTicketsTo(cache);
+    let seconds = fillCache(cache, { principal, keyTab }, target);
+    if (target !== anyServer) {
+      // The ticket stays out of the cache of `kinit`, where it would outlast a new key of the target.
+      context = createCachedInitiator(target, cache);
+      context.step(new Uint8Array(0));
+      seconds = context.lifetimeSeconds;
+    }
     // The library counts whole seconds.
-    return { expiresAtMs: Date.now() + 1000 * (context.lifetimeSeconds - 1) };
+    return { expiresAtMs: Date.now() + 1000 * (seconds - 1) };
   } catch (error) {
     if (!(error instanceof GssError)) throw error;
-    return { problem: error.message };
+    return { problem: error.message, isKeyWrong: error instanceof WrongKeyError };
   } finally {
     context?.close();
   }
 }
 
-function askOnThread(order: z.infer<typeof orderSchema>): Promise<z.infer<typeof answerSchema>> {
+function askOnThread(order: string): Promise<Answer> {
   return new Promise((resolve) => {
     // A Worker needs an entry file and the binary has only one, so run this program with the hidden command.
-    const thread = new Worker(Bun.main, { argv: [ticketCommand, JSON.stringify(order)] });
+    const thread = new Worker(Bun.main, { argv: [ticketCommand, order] });
     thread.unref();
     thread.onerror = ({ message }) => resolve({ problem: message });
     thread.addEventListener(

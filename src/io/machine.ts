@@ -12,7 +12,7 @@ import { limitGarbage } from "./process/garbage.ts";
 import { memoryLimit } from "./process/memory_limit.ts";
 import { processIdentity } from "./process/process_identity.ts";
 import { createKerberosAcceptor } from "./gssapi.ts";
-import { createPeerTickets } from "./kerberos_tickets.ts";
+import { KerberosTickets } from "./kerberos_tickets.ts";
 import { processStatus } from "./process_info.ts";
 import { SystemClock } from "./system_clock.ts";
 import { systemHasher } from "./system_hasher.ts";
@@ -28,11 +28,11 @@ export function createMachineEnvironment(
   logger: Logger,
   identity: TlsIdentity | undefined,
 ): ServerEnvironment {
-  const random = systemRandom();
+  const [clock, random] = [new SystemClock(), systemRandom()];
   useNativeChecksums(Bun.hash);
   useIpVersions(config.ipVersions);
   return {
-    clock: new SystemClock(),
+    clock,
     disk: nodeDisk,
     network: new BunNetwork({
       keepAlive: config.clientTcpKeepAlive,
@@ -44,7 +44,7 @@ export function createMachineEnvironment(
     absolutePath: (path) => resolve(path),
     hasher: systemHasher,
     kerberos: createKerberosAcceptor,
-    kerberosTickets: (own) => createPeerTickets(own, logger),
+    kerberosTickets: (own) => new KerberosTickets(own, clock, logger),
     random,
     logger,
     process: processStatus,

@@ -22,8 +22,13 @@ const earlyBytesMax = 2 * limits.electionMessageBytesMax;
 export interface LoginEnd {
   /** Called when the login is over. @returns The handler that takes over the connection. */
   done(): SocketEvents;
-  /** Called when the login fails. @param reason Completes a sentence that begins with the peer's name. */
-  failed(reason: string): void;
+  /**
+   * Called when the login fails.
+   *
+   * @param reason Completes a sentence that begins with the peer's name.
+   * @param isSilent True if the peer has only been too slow, as a frozen one is.
+   */
+  failed(reason: string, isSilent: boolean): void;
 }
 
 /** Base of both sides of a login. It handles the login packets one at a time. */
@@ -75,11 +80,11 @@ abstract class LoginSteps<End extends LoginEnd> extends Opening {
   }
 
   /** Ends the login and the connection. Bytes that were already written still arrive. */
-  fail(reason: string): void {
+  fail(reason: string, isSilent = false): void {
     if (this.isOver) return;
     this.finish();
     this.socket.end();
-    this.end.failed(reason);
+    this.end.failed(reason, isSilent);
   }
 
   protected succeed(): void {
@@ -104,7 +109,7 @@ export class OutgoingLogin extends LoginSteps<LoginEnd> {
     this.setDeadline(
       clock,
       limitMs,
-      () => this.fail(this.isBusy ? noTicket : `did not answer the login within ${limitMs} ms`),
+      () => this.fail(this.isBusy ? noTicket : `did not answer the login within ${limitMs} ms`, !this.isBusy),
     );
     this.continueWith(() => this.#mechanism.first(), (token) => this.#send(token));
   }
@@ -179,7 +184,7 @@ export class IncomingLogin extends LoginSteps<IncomingLoginEnd> {
 
   begin(): void {
     const { clock, isRequired, limitMs } = this.#rules;
-    const giveUp = () => this.fail(`did not log in within ${limitMs} ms`);
+    const giveUp = () => this.fail(`did not log in within ${limitMs} ms`, true);
     if (isRequired) return this.setDeadline(clock, limitMs, giveUp);
     this.setDeadline(clock, silenceMs, () => {
       if (this.#hasBegun) this.setDeadline(clock, limitMs, giveUp);

@@ -13,6 +13,7 @@ import {
   type TlsUse,
 } from "../base/network.ts";
 import type { Random } from "../base/random.ts";
+import { timeouts } from "../base/timeouts.ts";
 import type { KerberosSection } from "../config/jaas.ts";
 import type { PeerPrincipal, QuorumSaslConfig } from "../config/quorum_sasl.ts";
 import { DigestClient, DigestServer, quorumRealm } from "../protocol/sasl/digest_md5.ts";
@@ -25,14 +26,18 @@ import {
 import type { LoginExchange } from "../protocol/sasl/mechanism.ts";
 import { IncomingLogin, type LoginJudge, OutgoingLogin } from "./login_steps.ts";
 
+const failureLengthMax = 600;
+
 /** Hands a connection over to the code that will use it. */
 type TakeSocket = (socket: Socket) => SocketEvents;
 
 /** This server's Kerberos tickets for other servers, by their principals. No method blocks. */
 export interface PeerTickets {
   beginLogin(target: string): GssClientContext;
-  /** Asks the KDC in the background, if there is no ticket or half of its lifetime is over. */
+  /** Asks the KDC in the background, if it is time for a new ticket. */
   renewIfDue(target: string): void;
+  /** Makes the ticket due soon: the other server may have a new key. */
+  onLoginFailed(target: string): void;
 }
 
 export interface PeerLoginHost {
@@ -59,6 +64,11 @@ function formatTarget({ target }: PeerPrincipal, host: string): string {
   return target.replace("_HOST", host.toLowerCase());
 }
 
+/** @returns The host in `service/host@REALM`, in lower case; undefined for any other principal. */
+export function findPrincipalHost(principal: string): string | undefined {
+  return /^[^/@]+\/([^/@]+)(@|$)/.exec(principal)?.[1].toLowerCase();
+}
+
 /**
  * The network between servers that log in to each other by SASL: a connection is handed over once its login
  * is over. On the quorum port the login comes first. On the election port the handshake precedes it, so that
@@ -78,6 +88,7 @@ export class PeerLogins implements Network {
   refusedCount = 0;
   /** Addresses of servers that were accepted although their login failed. Each is logged once. */
   readonly #tolerated = new Set<string>();
+  #lastFailure = { text: "", atMs: -Infinity };
 
   /** @throws {GssError} If there is no key for logins by Kerberos. */
   constructor(host: PeerLoginHost, options: PeerLoginOptions) {
@@ -94,6 +105,18 @@ export class PeerLogins implements Network {
   /** True if this server logs in to others by Kerberos. */
   get needsTickets(): boolean {
     return this.#tickets !== undefined && this.#options.sasl.logsIn;
+  }
+
+  /** Describes the last login that has failed, of this server or another; undefined if none is recent. */
+  get recentFailure(): string | undefined {
+    const { text, atMs } = this.#lastFailure;
+    return this.#host.clock.monotonicMs() - atMs < timeouts.report.failedLoginMs ? text : undefined;
+  }
+
+  #recordFailure(text: string): void {
+    // Anybody who reaches the port can choose a part of the text.
+    const printable = text.slice(0, failureLengthMax).replace(/\p{Cc}/gu, " ");
+    this.#lastFailure = { text: printable, atMs: this.#host.clock.monotonicMs() };
   }
 
   /** Keeps a valid ticket for each of these hosts, so that an election does not need the KDC. */
@@ -132,8 +155,9 @@ export class PeerLogins implements Network {
         this.#pending.delete(login);
         return take(socket);
       },
-      failed: (reason) => {
+      failed: (reason, isSilent) => {
         this.#pending.delete(login);
+        if (!isSilent) this.#recordFailure(`This server has refused the login of ${from}: ${reason}`);
         this.refusedCount++;
         this.#log.warn("A server failed to log in; its connection is closed", { from, reason });
       },
@@ -169,7 +193,7 @@ export class PeerLogins implements Network {
     greet: (socket: Socket) => boolean = () => true,
   ): Promise<Socket> {
     const { network, clock } = this.#host;
-    const { logsIn } = this.#options.sasl;
+    const { logsIn, user } = this.#options.sasl;
     const endMs = clock.monotonicMs() + timeoutMs;
     const login = Promise.withResolvers<void>();
     // The login may fail before anybody awaits it.
@@ -187,7 +211,13 @@ export class PeerLogins implements Network {
       const exchange = this.#makeLoginExchange(host);
       const outgoing = new OutgoingLogin(socket, exchange, {
         done,
-        failed: (reason) => login.reject(new Error(`${host}:${port} ${reason} (${exchange.description})`)),
+        failed: (reason, isSilent) => {
+          const problem = `${host}:${port} ${reason} (${exchange.description})`;
+          login.reject(new Error(problem));
+          if (isSilent) return;
+          this.#recordFailure(`This server cannot log in: ${problem}`);
+          if ("target" in user) this.#tickets!.onLoginFailed(formatTarget(user, host));
+        },
       });
       outgoing.begin(clock, Math.max(1, Math.round(endMs - clock.monotonicMs())));
       return outgoing;
@@ -222,7 +252,7 @@ export class PeerLogins implements Network {
       step: (token) => {
         const step = server.step(token);
         if (step.kind !== "done") return step;
-        const host = /^[^/@]+\/([^/@]+)@/.exec(step.principal)?.[1].toLowerCase();
+        const host = findPrincipalHost(step.principal);
         const hosts = this.#options.memberHosts();
         if (hosts.some((each) => each.toLowerCase() === host)) {
           return { kind: "done", token: new Uint8Array(0) };

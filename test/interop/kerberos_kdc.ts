@@ -28,8 +28,8 @@ export interface Kdc extends RunningProcess {
   readonly env: Readonly<Record<string, string>>;
   /** A keytab with the keys of all principals. */
   readonly keyTab: string;
-  /** Runs a command of `kadmin`. */
-  admin(command: string): Promise<unknown>;
+  /** Runs a command of `kadmin`. @returns Its output. */
+  admin(command: string): Promise<string>;
   /** @returns A section of a JAAS file that logs a principal in with {@link keyTab}. */
   section(name: string, principal: string): string;
 }
@@ -75,7 +75,7 @@ db_module_dir = ${join(libraryPath, "krb5/plugins/kdb")}
     runProcess([program(name), ...args], { env: ownEnv, mustSucceed: true });
   await run("kdb5_util", "create", "-s", "-r", realm, "-P", "master");
   const keyTab = file("keytab");
-  const admin = (command: string) => run("kadmin.local", "-q", command);
+  const admin = async (command: string) => (await run("kadmin.local", "-q", command)).out;
   const section = (name: string, principal: string) =>
     `${name} { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true ` +
     `useTicketCache=false keyTab="${keyTab}" principal="${principal}"; };\n`;
@@ -86,4 +86,15 @@ db_module_dir = ${join(libraryPath, "krb5/plugins/kdb")}
   const kdc = startProcess([program("krb5kdc"), "-n", "-r", realm], { env: ownEnv });
   await kdc.until("the KDC to start", () => (kdc.out + kdc.err).includes("starting"));
   return Object.assign(kdc, { configFile: env.KRB5_CONFIG, env, keyTab, admin, section });
+}
+
+/** @returns The keys of zoo.cfg with which servers must log in to each other as `zkquorum/HOST`. */
+export function makeQuorumCfg(jaasFile: string): Record<string, string> {
+  return {
+    "java.security.auth.login.config": jaasFile,
+    "quorum.auth.enableSasl": "true",
+    "quorum.auth.learnerRequireSasl": "true",
+    "quorum.auth.serverRequireSasl": "true",
+    "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST",
+  };
 }

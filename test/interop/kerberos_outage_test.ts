@@ -7,7 +7,7 @@ import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon } from "../kit/zoon.ts";
 import { writeSome } from "./ensemble_checks.ts";
-import { type Kdc, startKdc } from "./kerberos_kdc.ts";
+import { type Kdc, makeQuorumCfg, startKdc } from "./kerberos_kdc.ts";
 
 const principal = "zkquorum/127.0.0.1";
 
@@ -23,14 +23,7 @@ async function withKerberosEnsemble(
   const jaas = join(directory, "jaas.conf");
   writeFileSync(jaas, kdc.section("QuorumServer", principal) + await prepare(kdc));
   Object.assign(process.env, kdc.env);
-  const cfg = {
-    "java.security.auth.login.config": jaas,
-    "quorum.auth.enableSasl": "true",
-    "quorum.auth.learnerRequireSasl": "true",
-    "quorum.auth.serverRequireSasl": "true",
-    "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST",
-    silentLeaderMs: String(silentLeaderMs),
-  };
+  const cfg = { ...makeQuorumCfg(jaas), silentLeaderMs: String(silentLeaderMs) };
   await withEnsemble(alike("zoon"), { cfg, flags: ["--log-level", "debug"] }, async (servers) => {
     await servers.start();
     await use(servers, kdc);

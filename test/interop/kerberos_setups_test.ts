@@ -1,13 +1,19 @@
 /** Kerberos set-ups of other people's installations, which work with Apache. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { connect } from "../../mod.ts";
+import { createCachedInitiator, fillCache } from "../../src/io/gssapi.ts";
+import { setLibcVariable } from "../../src/io/libc.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
+import { GssapiClient } from "../../src/protocol/sasl/gssapi.ts";
+import { alike, type Ensemble, withEnsemble } from "../kit/ensemble.ts";
+import { startProcess } from "../kit/process.ts";
 import { startProxy } from "../kit/proxy.ts";
 import { formatZooCfg, type RunningServer, type ServerOptions, startServer } from "../kit/server.ts";
 import { makeTempDir } from "../kit/temporary.ts";
-import { runZoon } from "../kit/zoon.ts";
-import { type Kdc, startKdc } from "./kerberos_kdc.ts";
+import { runZoon, zoonBinary } from "../kit/zoon.ts";
+import { type Kdc, makeQuorumCfg, startKdc } from "./kerberos_kdc.ts";
 
 const directory = makeTempDir();
 const jaasKey = "java.security.auth.login.config";
@@ -15,6 +21,7 @@ const shortNames = {
   "kerberos.removeHostFromPrincipal": "true",
   "kerberos.removeRealmFromPrincipal": "true",
 };
+const quorum = "zkquorum/localhost@ZOON.TEST";
 let kdc: Kdc;
 let clientJaas: string;
 let fileCount = 0;
@@ -26,7 +33,13 @@ function writeFile(text: string): string {
 }
 
 beforeAll(async () => {
-  kdc = await startKdc(directory, ["zookeeper/localhost", "old/localhost", "web/localhost", "hbase/Node7"]);
+  kdc = await startKdc(directory, [
+    "zookeeper/localhost",
+    "old/localhost",
+    "web/localhost",
+    "hbase/Node7",
+    quorum,
+  ]);
   // The keytab keeps these two keys under version 2.
   for (const service of ["old", "web"]) await kdc.admin(`modprinc -kvno 300 ${service}/localhost`);
   clientJaas = writeFile(kdc.section("Client", "hbase/Node7@ZOON.TEST"));
@@ -124,6 +137,22 @@ test("a server's principal without a realm is in the default realm", async () =>
   expect(await whoAmI(server)).toMatch(/^0 [^]*sasl: hbase\n/);
 });
 
+test("a client that asks for another name gets that of its ticket", async () => {
+  const target = "zookeeper/localhost@ZOON.TEST";
+  await using server = await start(target, { cfg: { superUser: "root" } });
+  setLibcVariable("KRB5_CONFIG", kdc.configFile);
+  fillCache("hbase", { principal: "hbase/Node7", keyTab: kdc.keyTab }, target);
+  const sasl = () => {
+    const context = createCachedInitiator(target, "hbase");
+    const wrap = context.wrap.bind(context);
+    context.wrap = (choice) => wrap(Buffer.concat([choice, Buffer.from("root")]));
+    return new GssapiClient(context, target);
+  };
+  await using zk = await connect(server.address, { sasl });
+  expect((await zk.whoAmI()).filter(({ scheme }) => scheme !== "ip"))
+    .toEqual([{ scheme: "sasl", user: "hbase/Node7@ZOON.TEST" }]);
+});
+
 test("auth_to_local takes Java's regular expressions", async () => {
   const rule = String.raw`RULE:[2:$1@$0](\p{Lower}+@\QZOON.TEST\E)s/\Q@ZOON.TEST\E/-admin/`;
   const flags = (text: string) => ({ env: { JVMFLAGS: `-Dzookeeper.security.auth_to_local=${text}` } });
@@ -163,6 +192,63 @@ test("a shell that uses an alias is told the full name, and the setting that hel
   expect(await whoAmI(server, setting, {}, "127.0.0.1")).toMatch(accepted);
 });
 
+const makeMemberCfg = (learner = quorum) =>
+  makeQuorumCfg(writeFile(kdc.section("QuorumServer", quorum) + kdc.section("QuorumLearner", learner)));
+
+/** Prepares two members on the host `localhost`. The library maps no address to a realm. */
+const withMembers = (use: (servers: Ensemble) => Promise<unknown>) =>
+  withEnsemble(alike("zoon", 2), { cfg: makeMemberCfg() }, (servers) => {
+    for (const { id, ports } of servers.members) {
+      servers.configure({ [`server.${id}`]: `localhost:${ports.quorum}:${ports.election}` });
+    }
+    return use(servers);
+  });
+
+describe("a target without a realm is in the realm of its host", () => {
+  const mapHosts = () => ({
+    KRB5_CONFIG: writeFile(
+      readFileSync(kdc.configFile, "utf8").replace(
+        "default_realm = ZOON.TEST",
+        "default_realm = OTHER.TEST",
+      ) +
+        "[domain_realm]\nlocalhost = ZOON.TEST\nelsewhere = OTHER.TEST\n",
+    ),
+  });
+
+  test("for a shell, unless it names a realm", async () => {
+    await using server = await start("zookeeper/localhost@ZOON.TEST");
+    const target = (name: string) => `-Dzookeeper.server.principal=zookeeper/${name}`;
+    for (const flags of ["", target("localhost"), target("localhost@ZOON.TEST")]) {
+      expect(await whoAmI(server, flags, mapHosts())).toMatch(accepted);
+    }
+    expect(await whoAmI(server, target("elsewhere@ZOON.TEST"), mapHosts()))
+      .toContain("Server zookeeper/elsewhere@ZOON.TEST not found");
+  });
+
+  test("for servers", async () => {
+    Object.assign(process.env, mapHosts());
+    await withMembers((servers) => servers.start());
+  });
+});
+
+test.each(["docker-entrypoint.sh", "run.sh"])(
+  "a server gets tickets under the name %s",
+  (name) =>
+    withMembers(async (servers) => {
+      const link = join(makeTempDir(), name);
+      symlinkSync(zoonBinary, link);
+      const { zooCfg } = servers.member(1);
+      await using server = startProcess([link, "zkServer.sh", "start-foreground", zooCfg], {
+        env: { ...kdc.env, ZOO_CONF_DIR: join(zooCfg, ".."), ZOO_LOG_LEVEL: "DEBUG" },
+      });
+      const [result] = await server.until(
+        "a ticket",
+        () => /\w+ \w+ (a|a new) Kerberos ticket/.exec(server.out + server.err) ?? undefined,
+      );
+      expect(result).toEndWith("Got a Kerberos ticket");
+    }),
+);
+
 describe("upgrade-check", () => {
   async function check(cfg: Record<string, string>, flags = ""): Promise<string> {
     const dataDir = makeTempDir();
@@ -189,6 +275,23 @@ describe("upgrade-check", () => {
     expect(await check(members("127.0.0.1", "true"))).toMatch(/^1 [^]*127.0.0.1 in server.N to localhost/);
     expect(await check(members("localhost", "true"))).toMatch(/^0 /);
     expect(await check(members("127.0.0.1", "false"))).toMatch(/^0 /);
+  });
+
+  test("refuses a principal without a host for logins to other servers", async () => {
+    const members = (learner: string) => ({
+      ...makeMemberCfg(learner),
+      initLimit: "10",
+      syncLimit: "5",
+      ...Object.fromEntries([1, 2, 3].map((id) => [`server.${id}`, `127.0.0.1:288${id}:388${id}`])),
+    });
+    for (const learner of ["zk@ZOON.TEST", "zk"]) {
+      expect(await check(members(learner))).toMatch(new RegExp(`^1 [^]*${learner}, which has no host`));
+    }
+    for (const learner of [quorum, "zkquorum/localhost"]) {
+      expect(await check(members(learner))).toMatch(/^0 /);
+    }
+    const noLogins = { "quorum.auth.learnerRequireSasl": "false", "quorum.auth.serverRequireSasl": "false" };
+    expect(await check({ ...members("zk"), ...noLogins })).toMatch(/^0 /);
   });
 
   test("refuses a key that the server could not open", async () => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { makeTempDir } from "../kit/temporary.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
-import { startKdc } from "./kerberos_kdc.ts";
+import { makeQuorumCfg, startKdc } from "./kerberos_kdc.ts";
 import { withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
@@ -17,14 +17,7 @@ test("each server logs in to the others, and a principal that is no server is re
     writeFileSync(file, login("QuorumServer", "zkquorum/127.0.0.1") + login("QuorumLearner", learner));
     return file;
   };
-  const cfg = {
-    "java.security.auth.login.config": jaasFile("zkquorum/127.0.0.1"),
-    "java.security.krb5.conf": kdc.configFile,
-    "quorum.auth.enableSasl": "true",
-    "quorum.auth.learnerRequireSasl": "true",
-    "quorum.auth.serverRequireSasl": "true",
-    "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST",
-  };
+  const cfg = { ...makeQuorumCfg(jaasFile("zkquorum/127.0.0.1")), "java.security.krb5.conf": kdc.configFile };
   await withEnsemble([target, "apache-3.10", target], { cfg }, async (servers) => {
     await servers.start();
     for (const id of [3, 2]) {

@@ -71,7 +71,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/io/workers/": ["test/e2e/workers_test.ts"],
   // Only test/interop/kerberos_*_test.ts reach it, and they download their KDC: try its mutants by hand.
   "src/io/gssapi": [],
-  "src/io/kerberos_": ioTests("kerberos"),
+  "src/io/kerberos_": ioTests("kerberos", "kerberos_schedule"),
   "src/io/": ["test/unit/io/", "test/e2e/binary_test.ts"],
   "src/pipeline/plain_multi": unitFiles("replication/translated_writes"),
   "src/pipeline/": [...ofRequests, "test/conformance/", "standalone"],

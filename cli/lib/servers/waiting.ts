@@ -1,5 +1,5 @@
 /** Explains why a server serves no clients, from its own `mntr` and the replies of the other servers. */
-import { handshakeRemedy } from "../../../src/admin/handshake_text.ts";
+import { handshakeRemedy, loginRemedy } from "../../../src/admin/handshake_text.ts";
 import { getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 import type { FailedHandshake } from "../../../src/base/network.ts";
@@ -66,7 +66,8 @@ export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered
   const running = servers.filter(({ mode, waiting: other }) =>
     mode === "leader" || mode === "follower" || mode === "observer" || awaited.includes(other?.serverId ?? -1)
   ).map(({ server }) => server);
-  if (running.length === 0) return waiting;
+  // A server that names a failed login knows that the others run.
+  if (running.length === 0 || next.includes(loginRemedy)) return waiting;
   const are = running.length === 1 ? "is" : "are";
   const refusing = servers.filter(({ failedHandshakes }) => failedHandshakes).map(({ server }) => server);
   const remedy = refusing.length > 0

@@ -4,6 +4,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { createKerberosAcceptor } from "../../../src/io/gssapi.ts";
 import { otherDefaultRealm, prepareKerberos } from "../../../src/io/kerberos_setup.ts";
 import { GssError } from "../../../src/protocol/sasl/gssapi.ts";
+import { findPrincipalHost } from "../../../src/replication/peer_logins.ts";
 import { createCollector } from "../../lib/checks/file_checks.ts";
 import { findCanonicalName } from "../../lib/kit/connect/canonical_name.ts";
 import type { AddFinding, Finding } from "../../lib/servers/finding.ts";
@@ -33,6 +34,7 @@ export async function checkLogins(
     else if (message === noCanonicalNames) await checkAliases(config, add);
     else if (ofLibrary.includes(notice)) changes.push(seen);
   }
+  checkOwnPrincipal(config, add);
   for (const key of [config.auth.sasl?.kerberos, config.ensemble?.sasl?.kerberos]) {
     if (key === undefined) continue;
     if (key.keyTab !== undefined && isReadDenied(key.keyTab)) {
@@ -47,6 +49,19 @@ export async function checkLogins(
     }
   }
   return { obstacles, changes, unchecked };
+}
+
+/** Reports a principal that Apache 3.4 accepts from a server, and Zoon does not. */
+function checkOwnPrincipal({ ensemble }: ServerConfig, add: AddFinding): void {
+  const sasl = ensemble?.sasl;
+  const principal = sasl?.logsIn && "target" in sasl.user ? sasl.user.principal : undefined;
+  if (principal === undefined || findPrincipalHost(principal) !== undefined) return;
+  add(
+    "error",
+    `this server logs in to the others as ${principal}, which has no host. Zoon refuses that, as Apache 3.9 does`,
+    "first let each server log in as SERVICE/HOST, with the host of its server.N line: " +
+      "change principal and keyTab in the section QuorumLearner of its JAAS file",
+  );
 }
 
 /** Reports the hosts that Apache replaces by other names before it compares them with principals. */

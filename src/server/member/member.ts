@@ -86,7 +86,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.#waiting = new Waiting(
       core,
       { self, find: (id) => members.find(id) },
-      network.withoutLogins,
+      network,
       () => this.#election.advice,
       () => this.peer?.phaseName === "discovery" ? members.find(this.leaderId) : undefined,
     );

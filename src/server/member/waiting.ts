@@ -1,8 +1,7 @@
-import { describeFailedHandshakes, handshakeRemedy } from "../../admin/handshake_text.ts";
+import { describeFailedHandshakes, handshakeRemedy, loginRemedy } from "../../admin/handshake_text.ts";
 import { getSicknessRemedy } from "../../admin/sickness_text.ts";
 import type { HealedStatus, WaitingStatus } from "../../admin/status_view.ts";
 import { isDiskFull } from "../../base/disk.ts";
-import type { Network } from "../../base/network.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import type { Advice, Step } from "../../consensus/advice.ts";
 import { type LeaveCause, snapshotOnlyFlag } from "../../consensus/learner_protocol.ts";
@@ -12,6 +11,7 @@ import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { parentOf, quoteForShell } from "../../storage/file_names.ts";
 import { makeOldFilesDirName } from "../../storage/recovery/moved_files.ts";
+import type { MemberNetwork } from "./member_network.ts";
 import { formatQuorumAddresses, PortProbes, type PortProbesOptions } from "./port_probes.ts";
 import type { ServerCore } from "../server_core.ts";
 
@@ -31,7 +31,7 @@ export class Waiting {
   /** The most recent replacement of this server's data by a leader's, if there was one since the start. */
   healed: HealedStatus | undefined;
   readonly #core: ServerCore;
-  readonly #peerNetwork: Pick<Network, "failedHandshakes">;
+  readonly #peerNetwork: MemberNetwork;
   readonly #advise: () => Advice;
   /** The elected leader, until the first packets have passed between it and its followers. */
   readonly #unreached: () => EnsembleMember | undefined;
@@ -52,7 +52,7 @@ export class Waiting {
   constructor(
     core: ServerCore,
     members: Pick<PortProbesOptions, "self" | "find">,
-    peerNetwork: Pick<Network, "failedHandshakes">,
+    peerNetwork: MemberNetwork,
     advise: () => Advice,
     unreached: () => EnsembleMember | undefined,
   ) {
@@ -109,7 +109,7 @@ export class Waiting {
       reason: reasons[cause](formatServers(about)),
       next: cause === "missing servers"
         ? this.#adviseOnMissingServers(about, ifLost)
-        : this.#formatStep(next),
+        : (cause === "election" && this.#loginAdvice) || this.#formatStep(next),
     };
   }
 
@@ -144,14 +144,21 @@ export class Waiting {
 
   /** @param found Says at which addresses the missing servers accept connections. */
   #adviseOnRunningServers(found: string): string {
-    const failures = this.#peerNetwork.failedHandshakes;
+    const failures = this.#peerNetwork.withoutLogins.failedHandshakes;
     if (failures?.length) return `${handshakeRemedy}. ${describeFailedHandshakes(failures)}`;
+    if (this.#loginAdvice !== undefined) return this.#loginAdvice;
     // With TLS 1.3, a server does not learn that the other side has refused its certificate.
     const refusals = failures === undefined
       ? ""
       : ". Also look for a refused certificate in the other servers' logs";
     return "check the election ports in the firewall and in the server.N lines, and look for a frozen " +
       `process: ${found}${refusals}`;
+  }
+
+  /** Undefined unless a login between servers has failed recently. */
+  get #loginAdvice(): string | undefined {
+    const failure = this.#peerNetwork.logins?.recentFailure;
+    return failure && `${loginRemedy}. ${failure}`;
   }
 
   /** Records the start of an election. */

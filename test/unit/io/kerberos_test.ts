@@ -1,20 +1,19 @@
 /** What a server does around the Kerberos library. test/interop/kerberos_*_test.ts use the real one. */
-import { afterEach, beforeEach, describe, expect, mock, setSystemTime, spyOn, test } from "bun:test";
+import { afterEach, beforeEach, describe, expect, mock, spyOn, test } from "bun:test";
 import * as fs from "node:fs";
 import { type Logger, silentLogger } from "../../../src/base/log.ts";
 import * as gssapi from "../../../src/io/gssapi.ts";
 import { prepareKerberos } from "../../../src/io/kerberos_setup.ts";
-import { createPeerTickets } from "../../../src/io/kerberos_tickets.ts";
+import { KerberosTickets } from "../../../src/io/kerberos_tickets.ts";
 import { clearKeyVersion } from "../../../src/io/kerberos_token.ts";
 import * as libc from "../../../src/io/libc.ts";
 import { GssError } from "../../../src/protocol/sasl/gssapi.ts";
+import { expectFailure } from "../../kit/failure.ts";
 import { load } from "../../kit/load_config.ts";
+import { ManualClock } from "../../kit/manual_clock.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 
-afterEach(() => {
-  mock.restore();
-  setSystemTime();
-});
+afterEach(() => mock.restore());
 
 interface FakeThread extends EventTarget {
   readonly cache: string;
@@ -26,12 +25,14 @@ describe("the ticket for another server", () => {
   /** Threads that wait for the KDC. */
   let threads: FakeThread[];
   let used: string[], destroyed: string[], lines: string[];
-  let tickets: ReturnType<typeof createPeerTickets>;
-  const startMs = Date.UTC(2030, 0);
+  let tickets: KerberosTickets;
+  const clock = new ManualClock();
+  clock.nowMs = 0;
+  const startMs = clock.wallMs();
 
   beforeEach(() => {
     [threads, used, destroyed, lines] = [[], [], [], []];
-    setSystemTime(startMs);
+    clock.nowMs = 0;
     spyOn(globalThis, "Worker").mockImplementation(function (_file: string, { argv }: { argv: string[] }) {
       threads.push(Object.assign(new EventTarget(), JSON.parse(argv[1]), { unref() {} }));
       return threads.at(-1);
@@ -45,17 +46,23 @@ describe("the ticket for another server", () => {
       info: () => lines.push("info"),
       warn: () => lines.push("warn"),
     };
-    tickets = createPeerTickets({ principal: "a", keyTab: "/k" }, logger);
+    tickets = new KerberosTickets({ principal: "a", keyTab: "/k" }, clock, logger);
   });
 
-  /** @returns True if the server asks the KDC at this time. */
-  function asksAt(seconds: number): boolean {
-    const before = threads.length;
-    setSystemTime(startMs + 1000 * seconds);
-    tickets.renewIfDue("b");
-    return threads.length > before;
+  /** @returns For each of these times, true if the server then asks the KDC. */
+  async function asksAt(...times: number[]): Promise<boolean[]> {
+    const asks = [];
+    for (const seconds of times) {
+      const before = threads.length;
+      clock.nowMs = 1000 * seconds;
+      void tickets.renewIfDue("b");
+      await new Promise(setImmediate);
+      asks.push(threads.length > before);
+    }
+    return asks;
   }
   async function answer(expiresAtSeconds?: number): Promise<string> {
+    await new Promise(setImmediate);
     const { cache, onmessage } = threads.at(-1)!;
     const isRefused = expiresAtSeconds === undefined;
     onmessage!({
@@ -67,9 +74,9 @@ describe("the ticket for another server", () => {
   const logIn = async () => await tickets.beginLogin("b").step(new Uint8Array(0));
 
   test("is renewed after half of its lifetime, and used until the next one has arrived", async () => {
-    expect(asksAt(0)).toBe(true);
+    expect(await asksAt(0)).toEqual([true]);
     const first = await answer(1000);
-    expect([asksAt(499), asksAt(500), asksAt(600)]).toEqual([false, true, false]);
+    expect(await asksAt(499, 500, 600)).toEqual([false, true, false]);
     await logIn();
     const second = await answer(1600);
     await logIn();
@@ -78,27 +85,57 @@ describe("the ticket for another server", () => {
   });
 
   test("outlasts failed renewals, which are repeated and logged once", async () => {
-    asksAt(0);
+    await asksAt(0);
     const first = await answer(1000);
-    asksAt(500);
+    await asksAt(500);
     const failed = [await answer()];
-    expect([asksAt(529), asksAt(530)]).toEqual([false, true]);
+    expect(await asksAt(529, 530)).toEqual([false, true]);
     failed.push(await answer());
     await logIn();
     expect({ used, destroyed, lines }).toEqual({ used: [first], destroyed: failed, lines: ["warn"] });
-    asksAt(1000);
+    await asksAt(1000);
     await answer();
-    expect([asksAt(1029), asksAt(1030)]).toEqual([false, true]);
+    expect(await asksAt(1029, 1030)).toEqual([false, true]);
     await answer(2000);
     expect(lines).toEqual(["warn", "info"]);
+  });
+
+  test("is renewed once after a failed login, but not within 5 s of the last answer", async () => {
+    await asksAt(0);
+    await answer(1000);
+    tickets.onLoginFailed("b");
+    expect(await asksAt(4.999, 5)).toEqual([false, true]);
+    await answer(1000);
+    await logIn();
+    expect(await asksAt(400)).toEqual([false]);
+  });
+
+  test("is renewed at most once a second when its end is near", async () => {
+    await asksAt(0);
+    await answer(1.5);
+    expect(await asksAt(0.999, 1)).toEqual([false, true]);
+  });
+
+  test("is asked for at most every 5 s while logins lack it", async () => {
+    await asksAt(0);
+    await answer();
+    await expectFailure(logIn(), "no KDC");
+    expect(threads).toHaveLength(1);
+    expect(await asksAt(5)).toEqual([true]);
+  });
+
+  test("is asked for again after 30 s if it has arrived expired", async () => {
+    await asksAt(0);
+    await answer(0);
+    expect(await asksAt(29, 30)).toEqual([false, true]);
   });
 
   test.each([[undefined, "no KDC"], [1000, "has expired"]])(
     "never reaches the library once it has expired, which would then ask the KDC: %p",
     async (next, reason) => {
-      asksAt(0);
+      await asksAt(0);
       await answer(1000);
-      setSystemTime(startMs + 1_000_000);
+      clock.nowMs = 1_000_000;
       const login = logIn().catch((error: Error) => error.message);
       await answer(next);
       expect(await login).toContain(reason);
@@ -111,9 +148,10 @@ describe("the ticket for another server", () => {
     ["has exited", (thread: FakeThread) => thread.dispatchEvent(new Event("close"))],
   ])("is asked for again after its thread has ended without an answer: %s", async (reason, end) => {
     const login = logIn().catch((error: Error) => error.message);
+    await new Promise(setImmediate);
     end(threads[0]);
     expect(await login).toContain(reason);
-    expect(asksAt(30)).toBe(true);
+    expect(await asksAt(30)).toEqual([true]);
     expect(threads[1]).toMatchObject({ target: "b", principal: "a", keyTab: "/k" });
   });
 });

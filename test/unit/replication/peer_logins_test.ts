@@ -135,6 +135,7 @@ describe("on the quorum port", () => {
       // A KDC takes its time.
       kerberosTickets: () => ({
         renewIfDue: (target: string) => void targets.push(target),
+        onLoginFailed: (target: string) => void targets.push(`failed ${target}`),
         beginLogin(target: string) {
           const ticket = new Ticket(target);
           targets.push(target);
@@ -216,6 +217,39 @@ describe("on the quorum port", () => {
     expect((await meet(secured, kerberos, ticket.principal)).lines[0]).toContain(
       "where Kerberos is expected",
     );
+  });
+
+  describe("a failed login", () => {
+    const own = { principal: "zkquorum/zk2@R", keyTab: "/k" };
+    const kerberos = { ...secured, user: { ...own, target: "zkquorum/_HOST" }, kerberos: own };
+    const dial = async ({ network }: ReturnType<typeof logins>) => {
+      network.dial("leader", 2888, 5000, (socket) => new Raw(socket)).catch(() => {});
+      await world.pass(100);
+    };
+
+    test("makes the ticket due, and both sides name it for 10 s", async () => {
+      const [server, learner] = [logins(kerberos, `ada\x1b${"a".repeat(600)}@R`), logins(kerberos)];
+      await server.network.listen("", 2888, (socket) => new Raw(socket));
+      await dial(learner);
+      expect(targets).toEqual(["zkquorum/leader", "failed zkquorum/leader"]);
+      await world.pass(9000);
+      expect(learner.network.recentFailure).toStartWith("This server cannot log in: leader:2888 refused");
+      expect(server.network.recentFailure)
+        .toBe("This server has refused the login of 127.0.0.1: principal ada ".padEnd(600, "a"));
+      await world.pass(1000);
+      expect([server.network.recentFailure, learner.network.recentFailure]).toEqual([undefined, undefined]);
+    });
+
+    test("is not blamed if the other side is only silent", async () => {
+      const [server, learner] = [logins(kerberos), logins(kerberos)];
+      await world.takes(2888);
+      await server.network.listen("", 2889, (socket) => new Raw(socket));
+      await world.raw(2889, new Uint8Array(0));
+      await dial(learner);
+      await world.pass(6000);
+      expect([server.network.recentFailure, learner.network.recentFailure]).toEqual([undefined, undefined]);
+      expect(targets).toEqual(["zkquorum/leader"]);
+    });
   });
 
   test("only a server that logs in by Kerberos keeps tickets for the others", () => {

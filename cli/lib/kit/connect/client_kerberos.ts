@@ -6,7 +6,7 @@ import {
   type LoginModule,
 } from "../../../../src/config/jaas.ts";
 import { findIgnoredFlagTopic } from "../../../../src/config/java_topics.ts";
-import { createKerberosInitiator } from "../../../../src/io/gssapi.ts";
+import { createKinitInitiator } from "../../../../src/io/gssapi.ts";
 import { useKerberosConfigFile } from "../../../../src/io/kerberos_setup.ts";
 import { GssapiClient, GssError } from "../../../../src/protocol/sasl/gssapi.ts";
 import { readNamedFile } from "../files/read_named_file.ts";
@@ -38,9 +38,12 @@ export function makeKerberosMechanism(
   ]);
   const principal = settings("server.principal")?.value;
   const service = settings("sasl.client.username")?.value ?? "zookeeper";
-  return (host) => {
+  return async (host) => {
     const target = principal ?? `${service}/${host}`;
-    const client = new GssapiClient(createKerberosInitiator(target, own), target);
+    const context = own.principal === undefined || own.keyTab === undefined
+      ? createKinitInitiator(target, own.principal)
+      : await (await import("./keytab_login.ts")).beginKeyTabLogin(own, target);
+    const client = new GssapiClient(context, target);
     if (principal !== undefined) return client;
     const first = () =>
       client.first().catch(async (error: Error) => {

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { plain } from "../../../../../cli/lib/kit/text/style.ts";
 import { readReplies } from "../../../../../cli/lib/servers/server_evidence.ts";
 import { formatStatus } from "../../../../../cli/lib/servers/status_text.ts";
+import { loginRemedy } from "../../../../../src/admin/handshake_text.ts";
 import { formatFaultLines, srvr } from "../../../../../src/admin/words/stat.ts";
 import { notServing } from "../../../../../src/admin/refusal_text.ts";
 import { statusOf } from "../../../../kit/status.ts";
@@ -19,6 +20,14 @@ test("status names the certificate that keeps a member out, and does not blame t
   expect(text).toContain(`zk1:2181: ${cause}`);
   expect(text).toContain("TLS handshakes fail at zk1:2181");
   expect(text).not.toContain("firewall");
+});
+
+test("status keeps the advice of a member that names a failed login", () => {
+  const mntr =
+    `${notServing}\nzk_waiting_cause\tmissing servers\nzk_waiting_reason\tit waits for servers 1, 2\n` +
+    `zk_waiting_has\tdata\nzk_waiting_next\t${loginRemedy}\n`;
+  const waiting = readReplies("zk3:2181", { srvr: notServing, mntr });
+  expect(formatStatus([leader, waiting], plain, Infinity)).toContain(loginRemedy);
 });
 
 test("a server without a leader reports its refusals also if only srvr is allowed", () => {
