@@ -2,7 +2,7 @@
 import type { FailedHandshake } from "../base/network.ts";
 
 export const handshakeRemedy = "correct the certificates, the trust stores or the ssl.quorum settings";
-export const loginRemedy = "correct the keytabs, the passwords or the quorum.auth settings";
+export const loginRemedy = "repair the logins between the servers";
 
 export function describeFailedHandshakes(failures: readonly FailedHandshake[]): string {
   const causes = [...Map.groupBy(failures, ({ reason }) => reason)]
