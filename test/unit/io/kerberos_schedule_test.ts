@@ -131,6 +131,16 @@ test("a corrected keytab heals within a minute, also after a second wrong one", 
   expect(server.refusals).toEqual([0, minute]);
 });
 
+test("a key that has worked since its refusal is not held back", async () => {
+  server.keys.a = 2;
+  await server.pass(minute);
+  server.writeKeyTab(2);
+  await server.expectHealing();
+  [server.keys.a, server.keys.b] = [1, 2];
+  server.writeKeyTab(1);
+  await server.expectHealing();
+});
+
 test.each([-86_400, -600, 600, 86_400].flatMap((error) => [[error, true], [error, false]] as const))(
   "a clock that was %d s ahead heals within a minute of its correction; the KDC has tolerated it: %p",
   async (clockError, toleratesClock) => {

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import { type Logger, silentLogger } from "../../../src/base/log.ts";
 import * as gssapi from "../../../src/io/gssapi.ts";
 import { prepareKerberos } from "../../../src/io/kerberos_setup.ts";
-import { KerberosTickets } from "../../../src/io/kerberos_tickets.ts";
+import { anyServer, getTicket, KerberosTickets } from "../../../src/io/kerberos_tickets.ts";
 import { clearKeyVersion } from "../../../src/io/kerberos_token.ts";
 import * as libc from "../../../src/io/libc.ts";
 import { GssError } from "../../../src/protocol/sasl/gssapi.ts";
@@ -110,6 +110,12 @@ describe("the ticket for another server", () => {
     expect(await asksAt(400)).toEqual([false]);
   });
 
+  test("has one request at a time, and none while it is not due", async () => {
+    expect(tickets.renewIfDue("b")).toBe(tickets.renewIfDue("b")!);
+    await answer(1000);
+    expect(tickets.renewIfDue("b")).toBeUndefined();
+  });
+
   test("is renewed at most once a second when its end is near", async () => {
     await asksAt(0);
     await answer(1.5);
@@ -155,6 +161,18 @@ describe("the ticket for another server", () => {
     expect(threads[1]).toMatchObject({ target: "b", principal: "a", keyTab: "/k" });
   });
 });
+
+test.each([["b", 1, 100], [anyServer, 0, 1000]])(
+  "a request for %p takes %d steps, and lasts as long as its ticket",
+  (target, steps, seconds) => {
+    const context = { step: mock(), close: mock(), lifetimeSeconds: 100 };
+    spyOn(Date, "now").mockReturnValue(0);
+    spyOn(gssapi, "fillCache").mockReturnValue(1000);
+    spyOn(gssapi, "createCachedInitiator").mockReturnValue(context as never);
+    expect(getTicket(JSON.stringify({ target, cache: "c" }))).toEqual({ expiresAtMs: 1000 * (seconds - 1) });
+    expect([context.step.mock.calls.length, context.close.mock.calls.length]).toEqual([steps, steps]);
+  },
+);
 
 describe("a server's start", () => {
   function prepare(lines: string, defaultRealm?: string) {
