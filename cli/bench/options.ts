@@ -19,7 +19,7 @@ import {
   parseVaryFlag,
   rateMax,
 } from "./flags.ts";
-import { connectionsMax, keyCountMax } from "./load/layout.ts";
+import { connectionsMax, inFlightMax, keyCountMax, workersMax } from "./load/layout.ts";
 import { operationNames } from "./load/operations.ts";
 
 export const serverOption = () =>
@@ -137,7 +137,7 @@ export function defineFlags() {
     .option(
       "--in-flight <n>",
       "requests in flight per connection (default: 1; automatic with --goal)",
-      createListParser(createCountParser(10_000)),
+      createListParser(createCountParser(inFlightMax)),
     )
     .option(
       "--rate <n>",
@@ -162,7 +162,11 @@ export function defineFlags() {
       "how long to run the load before measuring (default: 1s; 500ms in a --goal search)",
       parseDurationFlag,
     )
-    .option("--workers <n>", "processes that generate the load (default: 1)", createWholeNumberParser(1, 64))
+    .option(
+      "--workers <n>",
+      "processes that generate the load (default: 1)",
+      createWholeNumberParser(1, workersMax),
+    )
     .option("--session-timeout <time>", "session timeout to request (default: 10s)", parseDurationFlag)
     .option(
       "--seed <n>",
