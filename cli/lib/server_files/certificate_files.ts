@@ -9,7 +9,15 @@
  */
 import "reflect-metadata/lite";
 import { X509Certificate } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, statSync } from "node:fs";
+import {
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  statSync,
+} from "node:fs";
 import { join } from "node:path";
 import { normalizeText } from "../../../src/base/text.ts";
 import { openPrivateKey } from "../../../src/io/tls/private_key.ts";
@@ -135,6 +143,11 @@ export class CertificateFiles {
     if (found !== undefined && !renew) {
       if (added.length === 0) return found;
       throw failure(`${path} exists, but lacks the name ${added.join(", ")}: add --renew to replace it`);
+    }
+    if (found !== undefined && found.owner.name !== owner.name && lstatSync(path).isSymbolicLink()) {
+      throw failure(
+        `${path} is a link to the certificate of ${found.owner.name}, which would be lost: remove the link first`,
+      );
     }
     const hosts = [...before, ...added];
     const { key, certificate } = await this.#signer.issue(

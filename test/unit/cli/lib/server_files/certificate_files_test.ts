@@ -15,7 +15,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { CertificateFiles, checkNames } from "../../../../../cli/lib/server_files/certificate_files.ts";
 import { parseServerNames } from "../../../../../cli/setup/certificates/run.ts";
 import { passwordVariable } from "../../../../../cli/lib/kit/connect/tls_flags.ts";
@@ -176,6 +176,17 @@ describe.skipIf(process.platform === "win32")("a renewed certificate", () => {
     await renew();
     expect(lstatSync(path).isSymbolicLink()).toBe(true);
     expect(readFileSync(target, "utf8")).not.toBe(before);
+  });
+
+  test.each(["ca.pem", "a.pem"])("is refused if it is a link to another's certificate, %s", async (other) => {
+    const { path } = await issue();
+    const directory = dirname(path);
+    symlinkSync(other, join(directory, "b.pem"));
+    const before = readFileSync(join(directory, other), "utf8");
+    const terms = { days: 1, renew: true };
+    const renewing = (await CertificateFiles.open(directory, terms)).ensureCertificate({ name: "b" }, terms);
+    await expectFailure(renewing, "b.pem is a link to the certificate of");
+    expect(readFileSync(join(directory, other), "utf8")).toBe(before);
   });
 
   test.each([["640", "640"], ["400", "400"], ["644", "600"]])("with mode %s gets %s", async (old, now) => {
