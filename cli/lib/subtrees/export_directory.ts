@@ -7,6 +7,7 @@
  */
 import {
   chmodSync,
+  chownSync,
   type Dirent,
   lstatSync,
   mkdirSync,
@@ -152,8 +153,7 @@ export async function writeDirectory(
     const moved = new Set<string>();
     for (const { action, relativePath: path, isDirectory } of changes) {
       const [source, target] = [staging + path, directory + path];
-      // A file that is replaced keeps its mode.
-      if (action === "setData") chmodSync(source, lstatSync(target).mode & 0o777);
+      if (action === "setData") copyModeAndOwner(target, source);
       if (action === "delete") (isDirectory ? rmdirSync : rmSync)(target);
       else if (path !== "" && !moved.has(path.slice(0, path.lastIndexOf("/")))) renameSync(source, target);
       // Moving a new directory also moves everything below it.
@@ -307,4 +307,14 @@ function refuseName(root: string, relativePath: string, reason: string): CliErro
     `${showText(path)} cannot be exported as a file: ${reason}. Nothing was written; export to JSON instead`,
     { path },
   );
+}
+
+function copyModeAndOwner(from: string, to: string): void {
+  const { mode, uid, gid } = lstatSync(from);
+  chmodSync(to, mode & 0o777);
+  try {
+    chownSync(to, uid, gid);
+  } catch {
+    // Only root may give a file away.
+  }
 }

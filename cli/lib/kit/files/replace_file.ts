@@ -41,12 +41,13 @@ export function writeAtomically(path: string, content: string | Uint8Array, opti
   try {
     const file = openSync(partial, "wx", mode);
     try {
+      // Only the owner may be allowed to change the mode, so that comes first.
+      if (ignoresUmask) fchmodSync(file, mode);
       if (owner && !giveAway(file, owner, mode) && mustStayReadable) {
         throw new Error(
-          `this user cannot keep its owner ${owner.uid}:${owner.gid}; run as that user or as root`,
+          `this user cannot keep its owner ${owner.uid}:${owner.gid}; run as root, or as that user in that group`,
         );
       }
-      if (ignoresUmask) fchmodSync(file, mode);
       writeFileSync(file, content);
       fsyncSync(file);
     } finally {

@@ -1,6 +1,6 @@
 /** Each flag of a shell command has a row that fails if the flag is ignored, in each branch that reads it. */
 import { describe, expect, jest, test } from "bun:test";
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { chownSync, cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { plain } from "../../../../cli/lib/kit/text/style.ts";
@@ -316,6 +316,20 @@ describe("export and import", () => {
     [`${closed}; import -f --dry-run --show-data /a DIR/tree/`, 0, "…-bee…"],
   ]);
 });
+
+test.skipIf(process.getuid?.() !== 0)(
+  "an export to a directory keeps the owner and mode of a file",
+  async () => {
+    const { run } = await openShell();
+    const directory = makeTempDir();
+    const file = join(directory, "b");
+    writeFileSync(file, "old", { mode: 0o640 });
+    chownSync(file, 1234, 5678);
+    expect(await run(`export /a ${JSON.stringify(directory)}`)).toBe(0);
+    expect(statSync(file)).toMatchObject({ uid: 1234, gid: 5678, mode: 0o100640 });
+    expect(readFileSync(file, "utf8")).toBe("bee");
+  },
+);
 
 describe("watches", () => {
   const allKinds = "get -w /a; ls -w /a; addWatch -m PERSISTENT /a; addWatch -m PERSISTENT_RECURSIVE /a";
