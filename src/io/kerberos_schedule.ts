@@ -16,7 +16,7 @@ export interface TicketHistory {
 /** The KDC's last refusal of this process's key. It holds back the requests for all tickets. */
 export interface WrongKey {
   readonly refusedMs: number;
-  /** Modification time of the refused keytab; undefined if it is unknown. */
+  /** When the refused keytab last changed; undefined if it is unknown. */
   readonly keyTabMs: number | undefined;
 }
 

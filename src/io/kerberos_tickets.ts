@@ -140,7 +140,8 @@ export class KerberosTickets implements PeerTickets {
 
   #readKeyTabTime(): number | undefined {
     try {
-      return statSync(this.#own.keyTab ?? "").mtimeMs;
+      // Some tools give each file the same modification time.
+      return statSync(this.#own.keyTab ?? "").ctimeMs;
     } catch {
       return undefined;
     }

@@ -1,6 +1,6 @@
 /** A server with four other members asks a simulated KDC for tickets, in virtual time. */
 import { afterEach, beforeEach, expect, mock, spyOn, test } from "bun:test";
-import { utimesSync, writeFileSync } from "node:fs";
+import { statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "../../../src/base/log.ts";
 import * as gssapi from "../../../src/io/gssapi.ts";
@@ -49,11 +49,15 @@ class Server {
     return stillClock.wallMs() + 1000 * (this.now + this.clockError);
   }
 
-  /** A keytab may be older than the one that it replaces. */
+  /** Each keytab has the same modification time, as from Nix or an archive. */
   writeKeyTab(key: number): void {
     this.#ownKey = key;
-    writeFileSync(this.#keyTab, "");
-    utimesSync(this.#keyTab, 0, 1000 - key);
+    const readTime = () => statSync(this.#keyTab, { throwIfNoEntry: false })?.ctimeMs;
+    // Virtual time passes within one tick of the file system's clock.
+    for (const before = readTime(); readTime() === before;) {
+      writeFileSync(this.#keyTab, "");
+      utimesSync(this.#keyTab, 0, 0);
+    }
   }
 
   #answer({ target, cache }: { target: string; cache: string }) {
