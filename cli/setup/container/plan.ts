@@ -72,9 +72,9 @@ function withVariables<T>(
 
 function planGenerated(variables: Variables, config: ConfigChoice) {
   const data = chooseDataDirs(variables, mounts);
-  const flagKeys = readJavaFlags(config.zooCfg, process.env, { readFile }).entries.map(({ key }) => key);
+  const flags = readJavaFlags(config.zooCfg, process.env, { readFile }).entries;
   const paths = { confDir: dirname(config.zooCfg), ...data };
-  const { zooCfg, logins, ...settings } = buildContainerFiles(variables, paths, flagKeys);
+  const { zooCfg, logins, ...settings } = buildContainerFiles(variables, paths, flags);
   return { ...data, ...settings, files: { zooCfg, logins } };
 }
 

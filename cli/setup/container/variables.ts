@@ -4,6 +4,7 @@
  * `ZOO_SERVERS` has two forms, told apart by `server.N=`.
  */
 import { prometheusProvider } from "../../../src/config/key_rows/monitoring.ts";
+import type { ConfigEntry } from "../../../src/config/entries.ts";
 import { findKnownKey } from "../../../src/config/keys.ts";
 import { buildConfluentConfigLines } from "./confluent.ts";
 import type { DataDirs } from "./layout.ts";
@@ -88,13 +89,13 @@ const defaults = [
 const ownVariables = ["ZOO_USER", "ZOO_LOG_DIR"];
 
 /**
- * @param flagKeys The keys that JVM flags set. A line of zoo.cfg would win over them.
+ * @param flags The settings of JVM flags. A line of zoo.cfg would win over them.
  * @throws {VariableError} If a variable is invalid.
  */
 export function buildContainerFiles(
   variables: Variables,
   paths: ImagePaths,
-  flagKeys: readonly string[],
+  flags: readonly Pick<ConfigEntry, "key" | "value">[],
 ): ContainerFiles {
   const { confDir, dataDir, dataLogDir } = paths;
   const id = readId(variables);
@@ -120,7 +121,9 @@ export function buildContainerFiles(
     );
   }
   const userKeys = new Set(
-    [...flagKeys, ...[...given, ...extra].map(parseConfigKey)].map((key) => findKnownKey(key) ?? key),
+    [...flags.map(({ key }) => key), ...[...given, ...extra].map(parseConfigKey)].map((key) =>
+      findKnownKey(key) ?? key
+    ),
   );
   // The official image opens a plain port only if a server's line has one; its line for a lone server does.
   // With only a port for TLS, Confluent's image opens no other.
@@ -128,6 +131,11 @@ export function buildContainerFiles(
   const isTlsOnly = port === undefined && (variables.get("ZOOKEEPER_SECURE_CLIENT_PORT") !== undefined ||
     (listsServers && hasTlsPort && !userKeys.has("clientPortAddress")));
   const hasPort = isTlsOnly || [...servers, ...extra].some((line) => /^server\.\d.*;/.test(line));
+  // Probes look for the port only in zoo.cfg.
+  const tlsFlag = flags.findLast(({ key }) => findKnownKey(key) === "secureClientPort");
+  if (isTlsOnly && tlsFlag && ![...given, ...extra].map(parseConfigKey).includes("secureClientPort")) {
+    given.push(`secureClientPort=${tlsFlag.value}`);
+  }
   const lines = [
     `dataDir=${dataDir}`,
     ...(dataLogDir === undefined ? [] : [`dataLogDir=${dataLogDir}`]),

@@ -12,7 +12,7 @@ function filesOf(values: Record<string, string>) {
   const variables = variablesOf(values);
   const { entries } = readJavaFlags(undefined, values, { readFile: () => undefined });
   const paths = { confDir: "/conf", dataDir: "/data", dataLogDir: values.ZOO_DATA_LOG_DIR };
-  return buildContainerFiles(variables, paths, entries.map(({ key }) => key));
+  return buildContainerFiles(variables, paths, entries);
 }
 
 function configOf(environment: Record<string, string>) {
@@ -291,3 +291,11 @@ test.each(["ZOO_SERVERS", "ZOOKEEPER_SERVERS"])(
     }
   },
 );
+
+test("a TLS port from a JVM flag is in zoo.cfg if it is the only port, since probes look there", () => {
+  const lines = linesOf({
+    ZOO_SERVERS: "server.1=a:2888:3888",
+    JVMFLAGS: "-Dzookeeper.secureClientPort=2281",
+  });
+  expect(lines.filter((line) => /clientPort/i.test(line))).toEqual(["secureClientPort=2281"]);
+});
