@@ -1,3 +1,4 @@
+import { isInBackground } from "../lib/kit/process/job_control.ts";
 import { getProgramName, getProgramNameForAnyDirectory } from "../lib/kit/self.ts";
 import { chooseStyler, supportsCursorMovement } from "../lib/kit/text/style.ts";
 import { formatTlsFlags } from "./ensemble_certificates.ts";
@@ -28,7 +29,8 @@ export function chooseDisplay(
     consoleUrl,
     tlsFlags: isSecure ? formatTlsFlags(dataDir) : undefined,
   };
-  if (!supportsCursorMovement()) {
+  // In the background, the table would erase what the user types.
+  if (!supportsCursorMovement() || isInBackground()) {
     return createPlainDisplay(write, (leader) => formatExampleCommands({ ...steps, leader }));
   }
   const terminal = {

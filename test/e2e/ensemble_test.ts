@@ -347,6 +347,32 @@ test("on a terminal a table is kept up to date, with a line for each event above
   await terminal.end();
 });
 
+test.skipIf(process.platform !== "linux")(
+  "in the background of a terminal it prints lines, and no table",
+  async () => {
+    const dataDir = makeTempPath();
+    const ensemble = [
+      zoonBinary,
+      "ensemble",
+      "1",
+      "--base-port",
+      "0",
+      "--data-dir",
+      dataDir,
+      "--exit-with-parent",
+    ];
+    // `setsid -c` makes it the controlling terminal, and `-m` gives the job a process group.
+    const terminal = new TerminalRun(["setsid", "-c", "-w", "bash", "-mc", '"$@" & wait', "-", ...ensemble], {
+      columns: 110,
+    });
+    await terminal.line(/^ready /);
+    await zoon("ensemble", "down", "--data-dir", dataDir);
+    await terminal.ended;
+    expect(terminal.screen.lines.filter((line) => line.startsWith("node  state"))).toEqual([]);
+    await terminal.end();
+  },
+);
+
 test.skipIf(!existsSync("/dev/full"))(
   "output to a full disk: the cause once, servers that run on, and exit code 1",
   async () => {

@@ -25,6 +25,7 @@ const { SIGPIPE, SIGTTOU, SIGXFSZ } = constants.signals;
 const defaultHandling = 0; // SIG_DFL
 const ignored = 1; // SIG_IGN
 const standardInput = 0;
+const standardOutput = 1;
 
 /** Arguments of waitid(2): ask about one process, do not block, report only a stop. */
 const byId = 1; // P_PID
@@ -73,6 +74,12 @@ export class TerminalControl {
 /** @returns True if standard input is the controlling terminal, and the group of this process has it. */
 export function isInForeground(libc = openLibc()): boolean {
   return libc !== null && libc.tcgetpgrp(standardInput) === libc.getpgrp();
+}
+
+/** @returns True if standard output is the controlling terminal, and another group has it, as after `&`. */
+export function isInBackground(): boolean {
+  const libc = openLibc();
+  return libc !== null && ![-1, libc.getpgrp()].includes(libc.tcgetpgrp(standardOutput));
 }
 
 /**
