@@ -110,7 +110,9 @@ async function requireAll(paths: readonly string[], { client }: Shell): Promise<
   ));
   const missing = paths.filter((_, at) => stats[at] === null);
   if (missing.length === 0) return;
-  throw failure("Nothing was deleted. To delete the paths that exist, add --if-exists", {
+  const others = paths.filter((path) => !missing.includes(path)).map(showText).join(", ");
+  const advice = others === "" ? "To ignore missing paths" : `To delete all of ${others} anyway`;
+  throw failure(`Nothing was deleted. ${advice}, add --if-exists`, {
     code: "NONODE",
     path: missing[0],
     sentence: missing.map((path) => formatZkError(createZkError(ErrorCode.noNode, { op: "exists", path })))

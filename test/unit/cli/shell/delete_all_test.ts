@@ -58,7 +58,7 @@ test.each([
   expect(await runLines("prompt", line)).toEqual({
     exitCode: 1,
     err: `Node does not exist: ${missing}\n` +
-      "Nothing was deleted. To delete the paths that exist, add --if-exists\n",
+      "Nothing was deleted. To delete all of /app anyway, add --if-exists\n",
     deleted: [],
   });
 });
