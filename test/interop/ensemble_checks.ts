@@ -54,13 +54,14 @@ export async function withShortSessions(check: (timeoutMs: number) => Promise<bo
   throw new Error("Sessions end while their clients are active, even with a timeout of 16 s");
 }
 
-/** @returns A session that owns a new ephemeral znode; undefined if the session ended first. */
+/** @returns A session that pings, and owns a new ephemeral znode; undefined if the session ended first. */
 export async function openOwner(
   member: Member,
   path: string,
   timeoutMs: number,
 ): Promise<WireSession | undefined> {
-  const session = await unlessLost(WireSession.open(member, { timeoutMs }));
+  const { host, port } = member;
+  const session = await unlessLost(WireSession.open({ host, port, pingEveryMs: 200 }, { timeoutMs }));
   if (session === undefined) return undefined;
   expect(session.answer.timeoutMs).toBe(timeoutMs);
   const { name } = await session.create(path, { flags: createFlags.ephemeral });

@@ -77,6 +77,8 @@ export interface EnsembleOptions extends LocalEnsembleOptions {
 
 /** One server of an ensemble, running or not. */
 export class Member extends LocalServer {
+  /** A session that does not ping must outlast its test. */
+  readonly sessionTimeoutMs = 3_600_000;
   /** What it runs from its next start on. */
   flavor: Flavor;
   binary: string;

@@ -7,6 +7,8 @@ export interface Target {
   port: number;
   /** Interval of pings in sessions with this server (default: no pings). Their replies are stray frames. */
   pingEveryMs?: number;
+  /** The timeout of a session with this server, unless the test names one. */
+  sessionTimeoutMs?: number;
 }
 
 /** How the peer closed a connection: with FIN or a reset. */

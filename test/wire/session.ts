@@ -120,7 +120,7 @@ export class WireSession {
   /** Like open(), but also returns if the session has expired. */
   static async tryOpen(target: Target, fields: ConnectFields = {}): Promise<WireSession> {
     const connection = await WireConnection.open(target);
-    connection.send(connectFrame(fields));
+    connection.send(connectFrame({ timeoutMs: target.sessionTimeoutMs, ...fields }));
     const answer = readConnectAnswer(await connection.nextFrame());
     return new WireSession(connection, answer, target.pingEveryMs);
   }
