@@ -6,10 +6,11 @@ import { guesses } from "./flag_guesses.ts";
 /** Replaces Commander's hint, which takes `--port` for a misspelt `--cert`. */
 export function explainUnknownFlags(command: CommandUnknownOpts): void {
   Object.assign(command, {
-    unknownOption(word: string): never {
+    unknownOption(this: { _allowUnknownOption: boolean }, word: string): void {
+      if (this._allowUnknownOption) return;
       const hint = findHint(command, word, command.args.slice(command.args.indexOf(word) + 1));
       const message = `error: unknown option '${word}'${hint === undefined ? "" : `\n(${hint})`}`;
-      return command.error(message, { code: "commander.unknownOption" });
+      command.error(message, { code: "commander.unknownOption" });
     },
   });
 }
