@@ -53,7 +53,18 @@ export function replay(
     );
     writeFileSync(join(directory, "Events.tla"), eventsModule(runs));
     writeFileSync(join(directory, "Replay.cfg"), configuration(voters));
-    const flags = ["-XX:+UseSerialGC", "-Xmx1g", "-cp", tools.tlc, "tlc2.TLC", "-deadlock", "-workers", "1"];
+    // TLC recurses deeply, and Java's frames are larger until it has compiled a method.
+    const flags = [
+      "-XX:+UseSerialGC",
+      "-Xmx1g",
+      "-Xss64m",
+      "-cp",
+      tools.tlc,
+      "tlc2.TLC",
+      "-deadlock",
+      "-workers",
+      "1",
+    ];
     const { code, out, err } = runProcessSync(["java", ...flags, "Replay.tla"], { cwd: directory });
     const done = runs.map(() => 0);
     for (const [, run, event] of out.matchAll(/<<"DONE", (\d+), (\d+)>>/g)) {
