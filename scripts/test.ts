@@ -6,6 +6,7 @@ import { relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { listChecks } from "./check.ts";
 import { root } from "../packaging/repository.ts";
+import { longVariable } from "../test/interop/long.ts";
 import { describeInterop } from "../test/interop/main.ts";
 import { builtVariable, quickVariable } from "../test/kit/run_variables.ts";
 import { buildSuite, makeScriptSuite, runSuites, serverFlags, type Suite } from "../test/kit/suites.ts";
@@ -21,7 +22,7 @@ It builds dist/zoon if the sources have changed. The output of each suite is kep
   PATH…       run these test files and folders, and print their output
   --all       run every group in full, and print all output
   --interop   also run the suites of "npm run test:interop". CI gives both flags
-  --long      for a release: both flags, interop in its long form, the mutations, and new seeds
+  --long      for a release: both flags, more repeats of each case, the mutations, and new seeds
 
 Example: npm test -- check unit test/e2e/audit_test.ts`;
 
@@ -49,7 +50,7 @@ const { values, positionals } = readArguments();
 const isLong = values.long;
 const isAll = values.all || isLong;
 const isQuick = !isAll && positionals.length === 0;
-const env = { [quickVariable]: isQuick ? "1" : "" };
+const env = { [quickVariable]: isQuick ? "1" : "", [longVariable]: isLong ? "1" : "" };
 const interop = values.interop || isLong ? describeInterop("zoon", isLong) : undefined;
 
 function readArguments() {
@@ -122,7 +123,8 @@ function listComputingSuites(jobs: number): Suite[] {
   // The last tier of the JIT costs short tests more than it saves.
   const options = { flags, env: isQuick ? { ...env, BUN_JSC_useFTLJIT: "0" } : env };
   const sim = `test/simulation/main.ts --jobs ${jobs}`;
-  const operator = "test/simulation/operator/main.ts --steps 3 --no-small --markers --every 127 --seeds 60";
+  const [seeds, sample] = isLong ? [50, "--every 127 --seeds 60"] : [20, "--every 381 --seeds 20"];
+  const operator = `test/simulation/operator/main.ts --steps 3 --no-small --markers ${sample}`;
   return [
     // Deno's type check has no cache, and repeats most of tsc's.
     ...choose("check", ...listChecks().filter(({ name }) => !isQuick || name !== "deno")),
@@ -135,9 +137,9 @@ function listComputingSuites(jobs: number): Suite[] {
       "sim",
       { name: "simulator", paths: ["test/simulation"], ...options },
       // The seeds are fixed, so that no other commit turns red to green.
-      makeScriptSuite("seeds", `${sim} --seed 1 --seeds 50`),
+      makeScriptSuite("seeds", `${sim} --seed 1 --seeds ${seeds}`),
       makeScriptSuite("standalone", `${sim} --servers 1 --seed 1 --seeds 20`),
-      makeScriptSuite("liveness", `${sim} --liveness --seed 1 --seeds 50`),
+      makeScriptSuite("liveness", `${sim} --liveness --seed 1 --seeds ${seeds}`),
       makeScriptSuite("operator", operator),
     ),
     ...interop?.computing ?? [],

@@ -157,7 +157,7 @@ const newerThan34 = [
   "createTTL in a multi",
 ];
 
-const versions: readonly ApacheVersion[] = isLong ? allApacheVersions : ["3.4", "3.6", "3.8", "3.10"];
+const versions: readonly ApacheVersion[] = isLong ? allApacheVersions : ["3.4", "3.8", "3.10"];
 
 for (const version of versions) {
   const flavor = `apache-${version}` as const;

@@ -36,6 +36,7 @@ Example: npm run test:interop -- --target apache-3.10 kazoo`;
 
 /** Most repeat the suites for Apache 3.10. Each run still mixes Zoon with 3.8 and 3.9 in some suites. */
 const longOnly = [
+  "java_client_38",
   "java_client_39",
   "mixed_chaos",
   "mixed_ensemble_38",
@@ -73,7 +74,9 @@ export function describeInterop(target: Flavor, isLong: boolean, words: readonly
     withServers: choose(
       makeScriptSuite("differential", "test/differential/main.ts --seed 1 --requests 20000"),
     ),
-    computing: choose(makeScriptSuite("specification", "test/specification/main.ts --seed 1 --seeds 20")),
+    computing: choose(
+      makeScriptSuite("specification", `test/specification/main.ts --seed 1 --seeds ${isLong ? 20 : 10}`),
+    ),
   };
 }
 

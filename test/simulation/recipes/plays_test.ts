@@ -1,5 +1,6 @@
 /** Recipes under faults, and naive ones that the checkers must find. */
 import { expect, test } from "bun:test";
+import { isLong } from "../../interop/long.ts";
 import { runProcess } from "../../kit/process.ts";
 import { naivePlays } from "./naive.ts";
 import { plays } from "./plays.ts";
@@ -19,7 +20,7 @@ async function run(name: string, seeds: number, seed = 1): Promise<string> {
 
 for (const name of Object.keys(plays)) {
   test(`${name} holds`, async () => {
-    expect(await run(name, 6)).toBe("all hold\n");
+    expect(await run(name, isLong ? 6 : 2)).toBe("all hold\n");
   }, 300_000);
 }
 
