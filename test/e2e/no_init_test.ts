@@ -1,10 +1,10 @@
 /** zkServer.sh in a CI job's container: with other users, and a first process that collects no zombies. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { unshare } from "../kit/namespaces.ts";
 import { runProcess, runProcessSync, startProcess } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 
 const ownProcesses = unshare("--pid", "--fork", "--mount-proc", "--kill-child");
@@ -16,9 +16,9 @@ function runWithoutInit(script: string, cwd: string) {
   return runProcess([...ownProcesses, "sh", "-c", first, script], { cwd, env: { ZOO_LOG_DIR: cwd } });
 }
 
-function install(): string {
+function install(binary = zoonBinary): string {
   const home = makeTempDir();
-  expect(runProcessSync([zoonBinary, "install-links", home]).code).toBe(0);
+  expect(runProcessSync([binary, "install-links", home]).code).toBe(0);
   writeFileSync(join(home, "zoo.cfg"), `dataDir=${home}/data\nclientPort=0\nclientPortAddress=127.0.0.1\n`);
   return home;
 }
@@ -45,7 +45,10 @@ const asUser = ["setpriv", "--bounding-set=-kill,-dac_override,-dac_read_search"
 test.skipIf(process.getuid?.() !== 0 || Bun.which("setpriv") === null)(
   "zkServer.sh does not claim to stop the server of another user, and keeps its pid file",
   async () => {
-    const home = install();
+    // The clone may be in another user's home directory.
+    const binary = makeTempPath("zoon");
+    copyFileSync(zoonBinary, binary);
+    const home = install(binary);
     await using other = startProcess(["setpriv", "--reuid=65534", "sh", "-c", "echo up; exec sleep 600"]);
     await other.line(/up/);
     const run = (action: string, pidFile: string) =>
