@@ -1,8 +1,7 @@
-import { ErrorCode, NoAuthError, NoNodeError } from "../../../mod.ts";
-import { createZkError } from "../../../src/client/errors.ts";
+import { NoAuthError, NoNodeError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
 import { type CliError, failure, interrupted, wrongUsage } from "../../lib/kit/errors.ts";
-import { formatZkError } from "../../lib/kit/error_text.ts";
+import { formatZkError, noNodeError } from "../../lib/kit/error_text.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { deleteSubtree } from "../../lib/subtrees/subtree_delete.ts";
@@ -115,8 +114,7 @@ async function requireAll(paths: readonly string[], { client }: Shell): Promise<
   throw failure(`Nothing was deleted. ${advice}, add --if-exists`, {
     code: "NONODE",
     path: missing[0],
-    sentence: missing.map((path) => formatZkError(createZkError(ErrorCode.noNode, { op: "exists", path })))
-      .join("\n"),
+    sentence: missing.map((path) => noNodeError(path).message).join("\n"),
   });
 }
 
