@@ -1,5 +1,6 @@
-/** Members that refuse each other's certificates. */
+/** Members that refuse each other's certificates or passwords. */
 import { expect, test } from "bun:test";
+import { quorumSaslCfg } from "../interop/secured_ensemble.ts";
 import { alike, withEnsemble } from "../kit/ensemble.ts";
 import { locateStore } from "../kit/tls_stores.ts";
 import { until } from "../kit/wait.ts";
@@ -23,3 +24,24 @@ test("the log, mntr and status name the certificate, although the first dial fai
     expect(out).not.toContain("firewall");
   });
 });
+
+// Between election ports, only the server with the higher id logs in. So server 1 first fails at its leader.
+test.each([[1, "election"], [3, "missing servers"]])(
+  "server %d has a wrong password, and names the login while it waits for: %s",
+  (id, cause) =>
+    withEnsemble(alike("zoon"), { cfg: quorumSaslCfg() }, async ({ members }) => {
+      const refused = members[id - 1];
+      refused.configure(quorumSaslCfg("wrong"));
+      for (const member of members) member.start();
+      for (const other of members.filter((member) => member !== refused)) {
+        await other.serves();
+        // The start of a new ensemble needs no repair.
+        expect(other.log()).not.toMatch(/all servers here are empty.*repair the logins/);
+      }
+      const advice = /^zk_waiting_next\trepair the logins between the servers\. This server cannot log in: /m;
+      await until(`advice on the login, with the cause ${cause}`, async () => {
+        const mntr = await refused.word("mntr");
+        return advice.test(mntr) && mntr.includes(`zk_waiting_cause\t${cause}\n`);
+      });
+    }),
+);

@@ -20,13 +20,13 @@ export function quorumTlsCfg(): Record<string, string> {
   return { sslQuorum: "true", ...stores("ssl.quorum") };
 }
 
-/** Keys for logins between servers. */
-export function quorumSaslCfg(): Record<string, string> {
+/** Keys for logins between servers. @param password What a server logs in with (default: the right one). */
+export function quorumSaslCfg(password = "server secret"): Record<string, string> {
   const jaas = makeTempPath("jaas.conf");
   writeFileSync(
     jaas,
     `QuorumServer { ${digest} user_server="server secret"; };
-QuorumLearner { ${digest} username="server" password="server secret"; };
+QuorumLearner { ${digest} username="server" password="${password}"; };
 `,
   );
   return {

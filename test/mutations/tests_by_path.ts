@@ -31,6 +31,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/protocol/sasl/": [...ofLogins, ...unitFiles("replication/peer_logins", "client/sasl_login")],
   "src/serving/client_login": [...ofLogins, ...unit("serving")],
   "src/server/auth_providers": ofLogins,
+  "src/server/member/waiting": [...e2e("refused_member"), ...simulator],
   "src/server/admin_options": unit("admin", "workers"),
   "src/replication/login_steps": unitFiles("replication/peer_logins"),
   "src/quorum/": [...unit("quorum"), ...unitFiles("pipeline/reconfig", "config/ensemble")],
