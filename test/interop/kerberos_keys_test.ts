@@ -3,6 +3,10 @@ import { copyFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "bun:test";
 import { jaasVariable } from "../../cli/lib/kit/connect/client_flags.ts";
+import { beginKeyTabLogin } from "../../cli/lib/kit/connect/keytab_login.ts";
+import { createKerberosAcceptor } from "../../src/io/gssapi.ts";
+import { anyServer, getTicket } from "../../src/io/kerberos_tickets.ts";
+import { setLibcVariable } from "../../src/io/libc.ts";
 import { alike, withEnsemble } from "../kit/ensemble.ts";
 import { startProxy } from "../kit/proxy.ts";
 import { startServer } from "../kit/server.ts";
@@ -102,6 +106,50 @@ test("a server with a former key tries it once, says so in status, and joins wit
     copyFileSync(kdc.keyTab, formerKeys);
     await one.serves();
   });
+});
+
+test("only a refusal of the key counts as a wrong key, and a ticket ends when the KDC says", async () => {
+  await using kdc = await startKdc(makeTempDir(), ["ada"]);
+  setLibcVariable("KRB5_CONFIG", kdc.configFile);
+  await kdc.admin("modprinc +requires_preauth -maxlife 1h ada");
+  const ask = (target: string) =>
+    getTicket(JSON.stringify({ target, principal: "ada", keyTab: kdc.keyTab, cache: crypto.randomUUID() }));
+  const earliestMs = Date.now() + 3_590_000;
+  const { expiresAtMs } = ask(anyServer) as { expiresAtMs: number };
+  expect(expiresAtMs).toBeWithin(earliestMs, Date.now() + 3_600_000);
+  expect(ask("zookeeper/unknown")).toMatchObject({
+    problem: expect.stringContaining("not found"),
+    isKeyWrong: false,
+  });
+  await changeKey(kdc, "ada");
+  expect(ask(anyServer)).toMatchObject({ isKeyWrong: true });
+  await kdc.kill();
+  expect(ask(anyServer)).toMatchObject({
+    problem: expect.stringContaining("Cannot contact"),
+    isKeyWrong: false,
+  });
+});
+
+test("a command gets a new ticket after a server with a new key has refused its login", async () => {
+  const target = "zookeeper/127.0.0.1";
+  await using kdc = await startKdc(makeTempDir(), [target, "ada"]);
+  setLibcVariable("KRB5_CONFIG", kdc.configFile);
+  const own = { principal: "ada", keyTab: join(makeTempDir(), "keytab") };
+  copyFileSync(kdc.keyTab, own.keyTab);
+  const accept = createKerberosAcceptor({ principal: target, keyTab: kdc.keyTab });
+  async function logIn(): Promise<boolean> {
+    const [client, server] = [await beginKeyTabLogin(own, target), accept()];
+    try {
+      await client.step(server.step(await client.step(new Uint8Array(0))));
+      return client.isEstablished;
+    } finally {
+      client.close();
+      server.close();
+    }
+  }
+  expect(await logIn()).toBe(true);
+  (await changeKey(kdc, target))();
+  await until("a login with a new ticket", () => logIn().catch(() => false));
 });
 
 describe("a client with a former key", () => {
