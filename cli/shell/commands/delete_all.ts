@@ -111,10 +111,11 @@ async function requireAll(paths: readonly string[], { client }: Shell): Promise<
   if (missing.length === 0) return;
   const others = paths.filter((path) => !missing.includes(path)).map(showText).join(", ");
   const advice = others === "" ? "To ignore missing paths" : `To delete all of ${others} anyway`;
-  throw failure(`Nothing was deleted. ${advice}, add --if-exists`, {
+  const sentence = missing.map((path) => noNodeError(path).message).join("\n");
+  throw failure(`${sentence}\nNothing was deleted. ${advice}, add --if-exists`, {
     code: "NONODE",
     path: missing[0],
-    sentence: missing.map((path) => noNodeError(path).message).join("\n"),
+    sentence,
   });
 }
 

@@ -1,17 +1,24 @@
 /** `deleteall` takes several paths, and after a `cd` every word is a valid one. */
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
+import { ErrorCode, NoAuthError } from "../../../../mod.ts";
 import { MemoryServer } from "../memory_server.ts";
 import { shellOn } from "./shell_on.ts";
 
 const all = ["/a;b", "/app", "/app/keep", "/app/tmp"];
 
-/** Runs the lines after `cd /`. @returns The last exit code, stderr, and the znodes that were deleted. */
-async function runLines(source: "prompt" | "file", lines: string) {
+/**
+ * Runs the lines after `cd /`.
+ *
+ * @param failure The answer to the first `exists` after that.
+ * @returns The last exit code, stderr, and the znodes that were deleted.
+ */
+async function runLines(source: "prompt" | "file", lines: string, failure?: Error) {
   const client = await new MemoryServer().connect();
   for (const path of all) await client.create(path);
   const { run, seen } = shellOn(client, { source });
-  let exitCode = 0;
-  for (const line of ["cd /", ...lines.split("\n")]) exitCode = await run(line);
+  let exitCode = await run("cd /");
+  if (failure) spyOn(client, "exists").mockRejectedValueOnce(failure);
+  for (const line of lines.split("\n")) exitCode = await run(line);
   const stats = await Promise.all(all.map((path) => client.exists(path)));
   return { exitCode, err: seen.err, deleted: all.filter((_, at) => stats[at] === null) };
 }
@@ -44,6 +51,7 @@ describe.each(["prompt", "file"] as const)("from a %s", (source) => {
     ["v = echo 'a;b'\ndeleteall $v /app/tmp # a; b", ["/a;b", "/app/tmp"]],
     ["deleteall --if-exists /app/tmp '—x' /missing", ["/app/tmp"]],
     ["cd /app\ndeleteall tmp/ keep/", ["/app/keep", "/app/tmp"]],
+    ["cd /app\ndeleteall /app tmp", ["/app", "/app/keep", "/app/tmp"]],
     ["deleteall /app /app/tmp", ["/app", "/app/keep", "/app/tmp"]],
   ])("%j deletes %j", async (lines, deleted) => {
     expect(await runLines(source, lines)).toMatchObject({ exitCode: 0, deleted });
@@ -61,6 +69,27 @@ test.each([
       "Nothing was deleted. To delete all of /app anyway, add --if-exists\n",
     deleted: [],
   });
+});
+
+test.each([
+  ["deleteall /x", "Node does not exist: /x\n"],
+  [
+    "deleteall /x /y",
+    "Node does not exist: /x\nNode does not exist: /y\n" +
+    "Nothing was deleted. To ignore missing paths, add --if-exists\n",
+  ],
+])("at the prompt, %j names what is missing", async (line, err) => {
+  expect(await runLines("prompt", line)).toEqual({ exitCode: 1, err, deleted: [] });
+});
+
+test.each([
+  ["may not be read", new NoAuthError(ErrorCode.noAuth, { op: "exists", path: "/app/keep" }), [
+    "/app/keep",
+    "/app/tmp",
+  ]],
+  ["cannot be checked", new Error("no answer"), []],
+])("at the prompt, a path that %s", async (_, failure, deleted) => {
+  expect((await runLines("prompt", "deleteall /app/keep /app/tmp", failure)).deleted).toEqual(deleted);
 });
 
 test("a script deletes the other paths if one is missing", async () => {
