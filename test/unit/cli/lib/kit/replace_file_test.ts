@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import * as fs from "node:fs";
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { replaceFile, writeAtomically } from "../../../../../cli/lib/kit/files/replace_file.ts";
@@ -18,6 +19,35 @@ test("a write that fails leaves no temporary file", () => {
   mkdirSync(join(directory, "taken"));
   expect(() => writeAtomically(join(directory, "taken"), "text")).toThrow();
   expect(readdirSync(directory)).toEqual(["taken"]);
+});
+
+test("a new file gets its mode less the umask", () => {
+  const [path, other] = [join(makeTempDir(), "new"), join(makeTempDir(), "other")];
+  writeAtomically(path, "text");
+  writeFileSync(other, "text");
+  expect(statSync(path).mode).toBe(statSync(other).mode);
+});
+
+test("a file is flushed and closed before it gets its name", () => {
+  const path = join(makeTempDir(), "new");
+  const wasNamed: boolean[] = [];
+  using _flush = spyOn(fs, "fsyncSync").mockImplementation(() => void wasNamed.push(fs.existsSync(path)));
+  using close = spyOn(fs, "closeSync");
+  writeAtomically(path, "text");
+  expect(wasNamed).toEqual([false]);
+  expect(close).toHaveBeenCalledTimes(1);
+});
+
+test.each([
+  ["need not stay readable", 0o600, false],
+  ["all may read", 0o644, true],
+])("a file that %s is written although its owner cannot be kept", (_, mode, mustStayReadable) => {
+  const path = join(makeTempDir(), "new");
+  using _chown = spyOn(fs, "fchownSync").mockImplementation(() => {
+    throw new Error("EPERM");
+  });
+  writeAtomically(path, "text", { mode, mustStayReadable, owner: { uid: 1234, gid: 5678 } });
+  expect(readFileSync(path, "utf8")).toBe("text");
 });
 
 test.skipIf(process.getuid?.() !== 0)("a file that root replaces keeps its owner and its mode", () => {

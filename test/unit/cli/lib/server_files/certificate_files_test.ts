@@ -6,6 +6,7 @@ import * as fs from "node:fs";
 import {
   chmodSync,
   chownSync,
+  copyFileSync,
   lstatSync,
   readdirSync,
   readFileSync,
@@ -187,6 +188,16 @@ describe.skipIf(process.platform === "win32")("a renewed certificate", () => {
     const renewing = (await CertificateFiles.open(directory, terms)).ensureCertificate({ name: "b" }, terms);
     await expectFailure(renewing, "b.pem is a link to the certificate of");
     expect(readFileSync(join(directory, other), "utf8")).toBe(before);
+  });
+
+  test("replaces a copy of another's certificate", async () => {
+    const { path } = await issue();
+    copyFileSync(path, join(directory, "b.pem"));
+    const files = await CertificateFiles.open(directory, terms);
+    expect(await files.ensureCertificate({ name: "b" }, renewal)).toMatchObject({
+      state: "renewed",
+      owner: { name: "b" },
+    });
   });
 
   test.each([["640", "640"], ["400", "400"], ["644", "600"]])("with mode %s gets %s", async (old, now) => {
