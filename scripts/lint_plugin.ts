@@ -9,6 +9,7 @@
  * - Outside the tests, no template has a line break inside a placeholder.
  * - Comments keep to the formatter's line width. The formatter does not wrap them.
  */
+import { join, relative } from "node:path";
 
 /** `fmt.lineWidth` in deno.json. */
 const lineWidth = 110;
@@ -66,9 +67,7 @@ const plugin = {
   rules: {
     "only-io-has-effects": {
       create(context: Context) {
-        if (
-          !/\/src\/(?!(?:io|library|local_ensemble)\/)[^/]+\//.test(context.filename.replaceAll("\\", "/"))
-        ) return {};
+        if (!/^src\/(?!(?:io|library|local_ensemble)\/)[^/]+\//.test(getPathInClone(context))) return {};
         // One visitor: with a selector for each form, the whole lint takes twice as long.
         return {
           Identifier(node: Node) {
@@ -80,9 +79,7 @@ const plugin = {
     },
     "no-bun-file": {
       create(context: Context) {
-        const path = context.filename.replaceAll("\\", "/");
-        if (!/\/(?:cli|src)\//.test(path) || /\/test\/|_test\.ts$/.test(path)) return {};
-        if (!mentions(context, /Bun\s*\.file/)) return {};
+        if (!/^(?:cli|src)\//.test(getPathInClone(context)) || !mentions(context, /Bun\s*\.file/)) return {};
         const message = "use node:fs: on Windows a failed read of Bun.file() ends the process";
         return {
           "MemberExpression[object.name='Bun'][property.name='file']": (node: Node) =>
@@ -103,8 +100,7 @@ const plugin = {
     },
     "use-the-kit": {
       create(context: Context) {
-        const path = context.filename.replaceAll("\\", "/");
-        if (!/\/(?:test|scripts\/tests)\//.test(path) || path.includes("/test/kit/")) return {};
+        if (!/^(?:test\/(?!kit\/)|scripts\/tests\/)/.test(getPathInClone(context))) return {};
         const read = ({ range }: Node) => context.sourceCode.text.slice(...range);
         const report = (node: Node, job: string, file: string) =>
           context.report({ node, message: `${job}: use test/kit/${file}` });
@@ -158,7 +154,7 @@ const plugin = {
     },
     "no-cut-template": {
       create(context: Context) {
-        if (/\/tests?\/|_test\.ts$/.test(context.filename.replaceAll("\\", "/"))) return {};
+        if (/^(?:test|scripts\/tests)\//.test(getPathInClone(context))) return {};
         const message = "this string is cut inside ${…}: name the value first, or break it between words";
         return {
           TemplateLiteral({ quasis, expressions }: Template) {
@@ -179,6 +175,11 @@ const plugin = {
   },
 };
 export default plugin;
+
+/** The folders above the clone can have any name, also `src` or `test`. */
+function getPathInClone({ filename }: Context): string {
+  return relative(join(import.meta.dirname!, ".."), filename).replaceAll("\\", "/");
+}
 
 /**
  * A loop waits if it sleeps, or only asks again. It has a deadline if it reads the clock. A loop that counts,

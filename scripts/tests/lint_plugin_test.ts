@@ -1,6 +1,6 @@
 import { expect } from "bun:test";
 import { slowTest } from "../../test/kit/quick_run.ts";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { bin, root } from "../../packaging/repository.ts";
 import { runProcess } from "../../test/kit/process.ts";
@@ -13,8 +13,10 @@ async function findings(
   folders = ["src/tree", "src/io"],
   name = "a.ts",
 ): Promise<string[]> {
-  const directory = makeTempDir();
-  const plugins = [join(root, "scripts", "lint_plugin.ts")];
+  // The folders above the clone must not count.
+  const directory = join(makeTempDir(), "src", "cli", "test", "kit", "zoon");
+  const plugins = ["./scripts/lint_plugin.ts"];
+  cpSync(join(root, plugins[0]), join(directory, plugins[0]));
   const rules = { tags: [], include: [`zoon/${rule}`] };
   writeFileSync(join(directory, "deno.json"), JSON.stringify({ lint: { plugins, rules } }));
   for (const folder of folders) {
@@ -22,7 +24,9 @@ async function findings(
     writeFileSync(join(directory, folder, name), lines.join("\n"));
   }
   const config = join(directory, "deno.json");
-  const { out } = await runProcess([bin("deno"), "lint", "--json", "--config", config, directory]);
+  const { out } = await runProcess([bin("deno"), "lint", "--json", "--config", config, ...folders], {
+    cwd: directory,
+  });
   const { diagnostics } = JSON.parse(out.slice(out.indexOf("{")));
   const places = diagnostics.map((each: { filename: string; range: { start: { line: number } } }) =>
     `${posix.basename(posix.dirname(each.filename))}:${each.range.start.line}`
@@ -146,5 +150,4 @@ slowTest("the linter finds a string that is cut inside a placeholder, but in tes
   const lines = [...cut, ...harmless];
   expect(await findings("no-cut-template", lines, ["cli", "test", "scripts/tests"]))
     .toEqual(["cli:2", "cli:4", "cli:7"]);
-  expect(await findings("no-cut-template", lines, ["cli"], "a_test.ts")).toEqual([]);
 });

@@ -226,7 +226,9 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
     const [data, copy] = [join(besideSingle, "zoon-data"), makeTempDir()];
     // The copy has the lock file, too, and a process that only reads it is not its server.
     cpSync(data, copy, { recursive: true });
-    await using _reader = startProcess(["tail", "-f", ...globSync(`${copy}/version-2/log.*`)]);
+    await using _reader = startProcess(["tail", "-f", ...globSync("version-2/log.*", { cwd: copy })], {
+      cwd: copy,
+    });
     const expected: [Way, string][] = [
       [{ cwd: besideSingle, server: "localhost:4181" }, "single"],
       [{ cwd: besideSingle, server: B }, "refused"],

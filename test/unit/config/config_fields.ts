@@ -19,7 +19,7 @@ const passedTo: Readonly<Record<string, string>> = {
 };
 
 const isProduct = (file: string) => /^(?:src|cli)\//.test(file.slice(root.length + 1));
-const isConfig = (file: string) => file.toLowerCase().includes("/src/config/");
+const isConfig = (file: string) => file.slice(root.length + 1).startsWith("src/config/");
 const listDeclarations = (symbol?: Symbol) =>
   symbol?.declarations.map(({ path, index }) => `${path}:${index}`) ?? [];
 

@@ -12,7 +12,7 @@ interface Kustomization {
 }
 
 test("each folder names files of its own, and other folders that do not contain it", async () => {
-  const files = globSync(`${packaging}/**/kustomization.yaml`);
+  const files = globSync("**/kustomization.yaml", { cwd: packaging }).map((file) => join(packaging, file));
   expect(files.length).toBe(2);
   for (const file of files) {
     const folder = dirname(file);
