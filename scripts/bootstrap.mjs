@@ -7,7 +7,7 @@
  */
 import { spawn, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** Read before the installation: an orphan gets another parent, which it cannot tell from its first. */
@@ -19,6 +19,14 @@ const [file, ...args] = process.argv.slice(2);
 if (file === undefined) {
   console.error("Usage: node scripts/bootstrap.mjs FILE [ARGS…]");
   process.exit(2);
+}
+
+// Bun cannot load a module from a path with ? or a backslash, nor a macro from a path with a quote.
+const [unusable] = /["'?\\]/.exec(root.replaceAll(sep, "")) ?? [];
+if (unusable !== undefined) {
+  stop(
+    `Bun cannot build Zoon in ${root}, since that path has the character ${unusable}\nMove the clone to a path without it.`,
+  );
 }
 
 /** The package manager that started this script. `bun run` starts it on Node, if the machine has Node. */
@@ -68,16 +76,23 @@ function dependenciesAreInstalled() {
     // npm writes this record last, so an interrupted installation lacks it.
     const installed = readJson("node_modules/.package-lock.json").packages;
     return Object.entries(readJson("package-lock.json").packages).every(([path, entry]) =>
-      path === "" || (installed[path]?.version ?? (entry.optional ? entry.version : "none")) === entry.version
+      path === "" || (path in installed ? installed[path].version === entry.version : !isNeeded(entry))
     );
   } catch {
     return false;
   }
 }
 
+/** The executables of Bun, Deno and the compiler are optional packages, one for each platform. */
+function isNeeded({ optional, os, cpu, libc }) {
+  return !optional || (os?.includes(process.platform) && cpu?.includes(process.arch) && libc === undefined);
+}
+
 function install() {
   console.error("Installing the dependencies of package-lock.json …");
-  const words = manager === "npm" ? ["ci", "--no-audit", "--no-fund"] : ["install"];
+  // Without these flags, NODE_ENV=production or the user's settings make npm leave out what we need.
+  const everything = ["--include=dev", "--include=optional", "--bin-links"];
+  const words = manager === "npm" ? ["ci", "--no-audit", "--no-fund", ...everything] : ["install"];
   const options = { cwd: root, stdio: ["ignore", 2, 2] };
   // npm names itself to the scripts it runs; on Windows a bare "npm" could not be spawned without a shell.
   // Yarn sets the same variable to its own file.

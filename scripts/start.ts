@@ -2,6 +2,7 @@
 /** `npm start`: builds dist/zoon and runs a local ensemble, which prints the next commands to try. */
 import { spawn } from "node:child_process";
 import { binary, buildHere } from "../packaging/executable/build.ts";
+import { serverVariables } from "../src/config/java_flags.ts";
 
 const args = process.argv.slice(2);
 if (args.includes("--help") || args.includes("-h")) {
@@ -18,6 +19,12 @@ try {
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exit(1);
+}
+
+// They are meant for the user's other servers and Java programs, and can keep these servers from starting.
+for (const name of serverVariables.filter((name) => process.env[name]?.includes("-D"))) {
+  console.error(`Ignoring ${name}. "dist/zoon ensemble" would pass its flags to the servers`);
+  delete process.env[name];
 }
 
 const ensemble = spawn(binary, ["ensemble", "--exit-with-parent", ...args], { stdio: "inherit" });

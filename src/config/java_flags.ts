@@ -25,6 +25,8 @@ const kafkaVariables = [
   "KAFKA_OPTS",
   "EXTRA_ARGS",
 ];
+/** The variables of the environment that a server takes JVM flags from. */
+export const serverVariables: readonly string[] = [...apacheVariables, ...kafkaVariables];
 
 /** The ZooKeeper settings that were found in JVM flags. */
 export interface JavaFlags {
@@ -53,7 +55,7 @@ export function readJavaFlags(
   files: ConfigFiles,
 ): JavaFlags {
   const variables = { ...environment };
-  for (const name of [...apacheVariables, ...kafkaVariables]) {
+  for (const name of serverVariables) {
     // Compose keeps the quotes in `- JVMFLAGS="-Da=1 -Db=2"`, which would turn all flags into one.
     variables[name] = variables[name]?.replace(/^\s*(["'])([^"']*\s-[^"']*)\1\s*$/, "$2");
   }
