@@ -10,12 +10,15 @@ import { root } from "../../packaging/repository.ts";
 import { cleanUp } from "./clean_up.ts";
 import { builtVariable, progressVariable, quickVariable } from "./run_variables.ts";
 import { findUnmatchedNames, readTestCommand } from "./test_command.ts";
+import { removeUserVariables } from "./user_variables.ts";
 
 /** The limits of a test or hook. They are long, so that only what hangs fails on a slow machine. */
 const timeoutMs = 180_000;
 const serversTimeoutMs = 1_200_000;
 const needsExecutable = /^test\/(conformance|e2e|interop)\//;
 const testWithStderr = join(import.meta.dir, "test_with_stderr.ts");
+
+removeUserVariables();
 
 const command = readTestCommand();
 const progressDir = process.env[progressVariable];

@@ -12,6 +12,7 @@ import { Progress } from "./progress.ts";
 import { progressVariable } from "./run_variables.ts";
 import { findUnmatchedNames } from "./test_command.ts";
 import { readReport, type Tally } from "./test_report.ts";
+import { removeUserVariables } from "./user_variables.ts";
 
 /** A program that counts as one test, by its exit code. */
 export interface ProgramSuite {
@@ -76,6 +77,8 @@ export async function runSuites(
   queues: readonly (readonly Suite[])[],
   options: RunOptions = {},
 ): Promise<number> {
+  // Bun reads some variables at its start, before the preload of a test file could remove them.
+  removeUserVariables();
   const run = new Run(options);
   // The clean-up kills the suites. They have process groups of their own, so Ctrl-C does not reach them.
   const interrupt = () => process.exit(130);

@@ -1,10 +1,8 @@
 import { expect, test } from "bun:test";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { networkInterfaces } from "node:os";
 import { type HttpListener, type HttpService, listenHttp } from "../../../src/io/network/http_listener.ts";
-
-const hasIpv6 = Object.values(networkInterfaces()).flat().some((each) => each?.address === "::1");
+import { hasIpv6 } from "../../kit/ipv6.ts";
 
 const echo: HttpService = {
   answer: ({ method, path, parameter, header }, done) =>

@@ -71,8 +71,7 @@ test.skipIf(process.platform === "win32").each(pickCases([
       const { makeTempDir } = ${importFromKit("temporary.ts")};
       const directory = makeTempDir();
       const script = directory + "/sleep";
-      await Bun.write(script, '#!/bin/sh\\necho $$ >> "$0.pids"; exec sleep 120');
-      require("node:fs").chmodSync(script, 0o755);
+      require("node:fs").symlinkSync(${JSON.stringify(join(import.meta.dir, "sleep.sh"))}, script);
       const paused = startProcess([script]);
       startProcess(["sh", "-c", '"$0" & wait', script], { ownGroup: true });
       new (${importFromKit("terminal.ts")}.TerminalRun)(["nohup", script], { columns: 80, cwd: directory });

@@ -13,6 +13,7 @@ import {
   suggestBasePorts,
 } from "../../../../cli/ensemble/ports.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
+import { hasIpv6 } from "../../../kit/ipv6.ts";
 import { startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 
@@ -50,7 +51,7 @@ describe("findBusyPorts()", () => {
     ]);
   });
 
-  test("a port that could be opened is busy if somebody answers there at localhost", async () => {
+  test.if(hasIpv6)("a port that could be opened is busy if somebody answers there at localhost", async () => {
     const basePort = await freeBase();
     await take(basePort, "::1");
     expect(await findBusyPorts(planLayout({ ...size, basePort }))).toEqual([{

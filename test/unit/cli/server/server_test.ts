@@ -2,9 +2,10 @@ import { describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
+import { hasIpv6 } from "../../../kit/ipv6.ts";
 import { runProcess, startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { isQuickRun, slowTest } from "../../../kit/quick_run.ts";
 
 const main = join(import.meta.dir, "../../../../cli/main.ts");
 const directory = makeTempDir();
@@ -88,16 +89,19 @@ describe("zoon server", () => {
     expect(code).toBe(1);
   });
 
-  slowTest("warns if another program answers at localhost on its port", async () => {
-    const port = await freePort();
-    using _other = Bun.listen({ hostname: "::1", port, socket: { data() {} } });
-    const child = start("shared", "--client-port", String(port));
-    await child.line(/^ready /);
-    child.signal("SIGTERM");
-    expect((await child.ended).err).toMatch(
-      new RegExp(`Another program listens .* port=${port} program="process ${process.pid} `),
-    );
-  });
+  test.skipIf(isQuickRun || !hasIpv6)(
+    "warns if another program answers at localhost on its port",
+    async () => {
+      const port = await freePort();
+      using _other = Bun.listen({ hostname: "::1", port, socket: { data() {} } });
+      const child = start("shared", "--client-port", String(port));
+      await child.line(/^ready /);
+      child.signal("SIGTERM");
+      expect((await child.ended).err).toMatch(
+        new RegExp(`Another program listens .* port=${port} program="process ${process.pid} `),
+      );
+    },
+  );
 
   slowTest("names file, line, key and value of a bad configuration, and exits 2", async () => {
     writeFileSync(join(directory, "bad.cfg"), "dataDir=d\n\ntickTime=2s\n");
