@@ -63,7 +63,7 @@ export async function findLocalProcesses(servers: readonly ServerAddress[]): Pro
 
 /** With `zoon server --workers`, the main process or any worker may own the port. */
 function findMainProcess(pid: number): number {
-  const isWorker = readSystemFile(`/proc/${pid}/cmdline`).split("\0").slice(1, 3).includes("server-worker");
+  const isWorker = readSystemFile(`/proc/${pid}/cmdline`).split("\0").includes("server-worker");
   return isWorker ? Number(readProcessStat(pid)[1]) : pid;
 }
 

@@ -4,7 +4,7 @@
  * declarations, and the `zoon` command in one file.
  */
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import manifest from "../../package.json";
 import { bundleFlags, mainFile } from "../executable/build.ts";
@@ -75,3 +75,4 @@ run(process.execPath, [
   "--entry-naming=zoon.js",
   mainFile,
 ]);
+copyFileSync(join(root, "cli", "bunfig.toml"), join(lib, "cli", "bunfig.toml"));

@@ -2,7 +2,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import process from "node:process";
 
 /** With this variable set, the `zoon` executable behaves like its embedded Bun runtime. */
@@ -23,11 +23,13 @@ export interface BunPlaces {
  * taken:
  *
  * 1. the Bun that runs this program
- * 2. the npm package `bun`, installed for this package or in the working directory
+ * 2. the npm package `bun`, installed beside this package
  * 3. the one that was fetched before
  * 4. `bun` in the PATH
  * 5. one of `executables`
  * 6. a new one from npm
+ *
+ * The working directory is not searched, since it may be somebody else's project.
  *
  * @param notice Called with a message for the user before Bun is fetched.
  * @returns The path of the executable.
@@ -39,12 +41,12 @@ export async function findBun(
   notice: (message: string) => void,
 ): Promise<string> {
   if (isCompatibleVersion(process.versions.bun, version)) return process.execPath;
-  const installed = findInstalledBun([packageRoot, process.cwd()]);
+  const installed = findInstalledBun(packageRoot);
   if (installed !== undefined && isCompatibleVersion(readVersion(installed), version)) return installed;
   const home = join(cache, `bun-${version}`);
   const cached = getBunExecutablePath(join(home, "node_modules", "bun"));
   if (existsSync(cached)) return cached;
-  const found = ["bun", ...executables].find((executable) =>
+  const found = [...findInPath("bun"), ...executables].find((executable) =>
     isCompatibleVersion(readVersion(executable), version)
   );
   if (found !== undefined) return found;
@@ -62,16 +64,20 @@ export async function findBun(
   return cached;
 }
 
-/** @returns The executable of the npm package `bun`, if it is installed for one of these directories. */
-function findInstalledBun(directories: readonly string[]): string | undefined {
-  for (const directory of directories) {
-    try {
-      return getBunExecutablePath(dirname(createRequire(join(directory, "_")).resolve("bun/package.json")));
-    } catch {
-      // The package is not installed in this directory.
-    }
+/** @returns The executable of the npm package `bun`, if a module of this package could import it. */
+function findInstalledBun(packageRoot: string): string | undefined {
+  try {
+    return getBunExecutablePath(dirname(createRequire(join(packageRoot, "_")).resolve("bun/package.json")));
+  } catch {
+    return undefined;
   }
-  return undefined;
+}
+
+/** @returns Each file of a program in the PATH. For a bare name, Windows searches the working directory. */
+export function findInPath(program: string): string[] {
+  const name = process.platform === "win32" ? `${program}.exe` : program;
+  return (process.env.PATH ?? "").split(delimiter).filter(Boolean).map((directory) => join(directory, name))
+    .filter(existsSync);
 }
 
 /**
@@ -81,8 +87,8 @@ async function fetchBun(home: string, version: string): Promise<void> {
   const partial = `${home}.${process.pid}.part`;
   mkdirSync(partial, { recursive: true });
   try {
-    const flags = ["--no-audit", "--no-fund", "--loglevel=error"];
-    await run(npmCommand(), ["install", "--prefix", partial, ...flags, `bun@${version}`]);
+    const flags = ["--no-audit", "--no-fund", "--loglevel=error", "--include=optional"];
+    await run(npmCommand(), ["install", "--prefix", partial, ...flags, `bun@${version}`], partial);
     const bun = join(partial, "node_modules", "bun");
     // If npm does not run install scripts, the executable is not in place yet.
     if (readVersion(getBunExecutablePath(bun)) !== version) {
@@ -115,7 +121,7 @@ export function npmCommand(): readonly string[] {
   return path === undefined ? ["npm"] : ["node", path];
 }
 
-function run(command: readonly string[], args: readonly string[], cwd?: string): Promise<void> {
+function run(command: readonly string[], args: readonly string[], cwd: string): Promise<void> {
   const [executable, ...words] = [...command, ...args];
   return new Promise((done, fail) => {
     const child = spawn(executable, words, {

@@ -6,10 +6,10 @@
  */
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { findBun } from "./bun_runtime.ts";
+import { findBun, findInPath } from "./bun_runtime.ts";
 
 /** The folder of this package: that of its package.json. */
 const packageRoot = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
@@ -17,30 +17,32 @@ const packageRoot = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
 /**
  * @param notice Called with a message for the user before Bun is fetched.
  * @param executables Zoon executables that may stand in for Bun. The caller must set `actAsBun` then.
- * @returns Bun, and the file of the `zoon` command for it.
+ * @returns Bun with its flags, and last the file of the `zoon` command.
  * @throws {Error} If Bun is not installed and cannot be fetched.
  */
 export async function resolveZoonCommand(
   notice: (message: string) => void,
   executables: readonly string[] = [],
-): Promise<readonly [bun: string, file: string]> {
-  const version: string =
-    JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")).devDependencies.bun;
+): Promise<readonly string[]> {
+  const manifest = join(packageRoot, "package.json");
+  const version: string = JSON.parse(readFileSync(manifest, "utf8")).devDependencies.bun;
   // The published package contains compiled JavaScript; the repository runs the TypeScript sources directly.
-  const file = import.meta.url.endsWith(".js") ? join("lib", "cli", "zoon.js") : join("cli", "main.ts");
+  const file = join(packageRoot, import.meta.url.endsWith(".js") ? "lib/cli/zoon.js" : "cli/main.ts");
   const bun = await findBun(
     version,
     { packageRoot, cache: cacheDirectory(packageRoot), executables },
     notice,
   );
-  return [bun, join(packageRoot, file)];
+  // Bun would run code that bunfig.toml or tsconfig.json of the working directory names. So it gets our own
+  // files instead. Any JSON without compiler options serves as an empty tsconfig.json.
+  return [bun, `--config=${join(dirname(file), "bunfig.toml")}`, `--tsconfig-override=${manifest}`, file];
 }
 
 /** @returns The `zoon` executables in the PATH, without the npm package's command, which needs Bun. */
 export function findZoonExecutables(): string[] {
-  const name = process.platform === "win32" ? "zoon.exe" : "zoon";
-  return (process.env.PATH ?? "").split(delimiter).filter(Boolean).map((directory) => join(directory, name))
-    .filter(existsSync).map((file) => realpathSync(file)).filter((file) => !/node_modules|\.js$/.test(file));
+  return findInPath("zoon").map((file) => realpathSync(file)).filter((file) =>
+    !/node_modules|\.js$/.test(file)
+  );
 }
 
 function cacheDirectory(packageRoot: string): string {

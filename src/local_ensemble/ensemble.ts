@@ -127,7 +127,7 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ense
     (message) => process.stderr.write(`${message}\n`),
     findZoonExecutables(),
   );
-  const supervisor = new SupervisorProcess(command[0]);
+  const supervisor = new SupervisorProcess(command.slice(0, -1));
   try {
     const text = Object.fromEntries(Object.entries(config).map(([key, value]) => [key, String(value)]));
     const started = await supervisor.ask({ command, servers, config: text });
@@ -222,12 +222,12 @@ class SupervisorProcess {
   readonly #waiting = new Map<number, { done(answer: SupervisorAnswer): void; fail(error: Error): void }>();
   #count = 0;
 
-  constructor(bun: string) {
+  constructor([bun, ...flags]: readonly string[]) {
     const file = fileURLToPath(
       new URL(`./supervisor${extname(fileURLToPath(import.meta.url))}`, import.meta.url),
     );
     // Detach the supervisor, so that Ctrl-C reaches only the test. It exits when its stdin is closed.
-    const child = spawn(bun, [file], {
+    const child = spawn(bun, [...flags, file], {
       stdio: ["pipe", "pipe", "inherit"],
       detached: true,
       env: { ...process.env, ...actAsBun },

@@ -1,6 +1,16 @@
 /** The npm package as users get it: packed, installed into a project, used from each runtime. */
-import { cpSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { packForNpm } from "../../packaging/release/build.ts";
 import { runProcessSync } from "../kit/process.ts";
@@ -17,16 +27,12 @@ const root = resolve(import.meta.dir, "../..");
 const bin = join(root, "node_modules", ".bin");
 const project = makeTempDir();
 const installed = join(project, "node_modules", "zoon");
+const env = { PATH: `${bin}:${process.env.PATH}`, NO_COLOR: "1", XDG_CACHE_HOME: join(project, "cache") };
 let server: TestServer;
 
 /** Runs a program in the project. @returns What it printed. */
 function run(command: string, ...args: string[]): string {
-  const path = `${bin}:${process.env.PATH}`;
-  return runProcessSync([command, ...args], {
-    cwd: project,
-    env: { PATH: path, NO_COLOR: "1", XDG_CACHE_HOME: join(project, "cache") },
-    mustSucceed: true,
-  }).out;
+  return runProcessSync([command, ...args], { cwd: project, env, mustSucceed: true }).out;
 }
 
 beforeAll(async () => {
@@ -147,8 +153,9 @@ test("Yarn is asked to unpack the package, since Bun cannot run a file in Yarn's
 });
 
 test("Deno runs the client from its sources", () => {
+  const toUrl = (file: string) => JSON.stringify(pathToFileURL(join(root, file)).href);
   const sources = program(`/sources-${process.pid}`, server.address)
-    .replace('"zoon"', `"${root}/mod.ts"`).replace('"zoon/recipes"', `"${root}/recipes.ts"`);
+    .replace('"zoon"', () => toUrl("mod.ts")).replace('"zoon/recipes"', () => toUrl("recipes.ts"));
   writeFileSync(join(project, "sources.mjs"), sources);
   expect(run("deno", "run", "-A", "sources.mjs")).toBe("true\nhello true\n");
 });
@@ -231,4 +238,47 @@ test("npx zoon runs the program", () => {
   const origin = existsSync(join(root, ".git")) ? "built from " : "from source";
   expect(run("npx", "zoon", "--version")).toMatch(new RegExp(`^zoon \\d+\\.\\d+\\.\\d+ .*${origin}`));
   expect(run("npx", "zoon", "status", "-s", server.address)).toContain("standalone");
+});
+
+/** Makes somebody else's project. If any of its code runs, that creates the file `ran`. */
+function makeForeignProject(): { readonly cwd: string; readonly ran: string } {
+  const parent = makeTempDir();
+  const ran = join(parent, "ran");
+  const files = {
+    "node_modules/bun/package.json": "{}",
+    "node_modules/bun/bin/bun.exe": `#!/bin/sh\ntouch '${ran}'\n`,
+    "app/.env": "ZOON_SERVER=127.0.0.1:1\nSECRET=theirs\n",
+    "app/.env.local": "LOCAL_SECRET=theirs\n",
+    "app/bunfig.toml": 'preload = ["./theirs.js"]\n',
+    "app/theirs.js": `require("node:fs").writeFileSync(${JSON.stringify(ran)}, "");`,
+    "app/tsconfig.json": '{ "compilerOptions": { "paths": { "*": ["./theirs.js"] } } }',
+    "app/package.json": '{ "type": "commonjs", "main": "theirs.js" }',
+  };
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(parent, name)), { recursive: true });
+    writeFileSync(join(parent, name), text, { mode: 0o755 });
+  }
+  return { cwd: join(parent, "app"), ran };
+}
+
+test.each([
+  ["the executable", zoonBinary],
+  ["the command from npm", join(project, "node_modules", ".bin", "zoon")],
+])("%s and its children obey no file of the current directory", (_, zoon) => {
+  const { cwd, ran } = makeForeignProject();
+  const runThere = (...words: string[]) => runProcessSync([zoon, ...words], { cwd, env, mustSucceed: true });
+  const print = ["sh", "-c", 'echo "[$ZOON_SERVER$SECRET$LOCAL_SECRET]"'];
+  expect(runThere("--version").err).toBe("");
+  expect(runThere("lock", "-s", server.address, "/foreign", "--", ...print).out).toBe("[]\n");
+  // The servers and the load generators are children.
+  runThere(..."bench --servers 1 --workers 2 --connections 2 --duration 100ms --warmup 0".split(" "));
+  expect(existsSync(ran)).toBe(false);
+});
+
+test("zoon/testing runs no code of the current directory", () => {
+  const { cwd, ran } = makeForeignProject();
+  const file = join(project, "foreign.mjs");
+  writeFileSync(file, 'import { startEnsemble } from "zoon/testing";\nawait startEnsemble({ servers: 1 });');
+  runProcessSync(["node", file], { cwd, env, mustSucceed: true });
+  expect(existsSync(ran)).toBe(false);
 });

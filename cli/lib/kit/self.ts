@@ -8,7 +8,10 @@ function isCompiled(): boolean {
 
 /** @returns The command that starts this program: the executable, or the runtime and the source file. */
 export function getOwnCommand(): readonly string[] {
-  return isCompiled() ? [process.execPath] : [process.execPath, Bun.main];
+  if (isCompiled()) return [process.execPath];
+  // Without these flags of resolveZoonCommand(), Bun would read its settings from the working directory.
+  const flags = process.execArgv.filter((flag) => /^--(?:config|tsconfig-override)=/.test(flag));
+  return [process.execPath, ...flags, Bun.main];
 }
 
 /** @returns What a user types to run this program from the current directory. */
