@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
+  chmodSync,
   copyFileSync,
   cpSync,
   mkdirSync,
@@ -86,7 +87,10 @@ export async function archive(platform: string, executable: string, directory: s
     copyFileSync(executable, join(tree, program));
     for (const [name, bytes] of Object.entries(others)) writeFileSync(join(tree, name), bytes);
     writeFileSync(join(tree, "zoon.1"), await manualPage());
-    run("tar", ["-czf", file, "-C", tree, ...readdirSync(tree).sort()]);
+    const names = readdirSync(tree).sort();
+    // As root, tar restores owners and modes. So they must not come from the user who builds the release.
+    for (const name of names) chmodSync(join(tree, name), name === program ? 0o755 : 0o644);
+    run("tar", ["--owner=root:0", "--group=root:0", "-czf", file, "-C", tree, ...names]);
     return file;
   } finally {
     rmSync(tree, { recursive: true, force: true });

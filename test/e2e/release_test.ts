@@ -2,15 +2,25 @@
  * The files of a release, made for a small script in the executable's place, and installed from a server on
  * this machine.
  */
-import { globSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { archive, fillTemplate, releaseUrl, writeInstallers } from "../../packaging/release/build.ts";
 import { partsList } from "../../packaging/parts_list.ts";
 import { platformNames } from "../../packaging/executable/build.ts";
 import { serveFiles } from "../kit/file_server.ts";
 import { runProcess } from "../kit/process.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 
 const release = makeTempPath();
 const server = serveFiles(release);
@@ -74,6 +84,31 @@ test.skipIf(process.platform === "win32")("a download with a wrong sum is not in
     await other.stop(true);
   }
 });
+
+test.skipIf(process.platform === "win32").each([
+  ["as it is", (path: string) => `file://${path}`],
+  ["encoded", (path: string) => pathToFileURL(path).href],
+])("the install script takes a directory whose path is in the URL %s", async (_, toUrl) => {
+  const copy = makeTempPath("my [files] #1");
+  cpSync(release, copy, { recursive: true });
+  expect(await install(makeTempPath("bin"), { ZOON_URL: toUrl(copy), XDG_DATA_HOME: makeTempPath() }))
+    .toMatchObject({ code: 0, err: "" });
+});
+
+test.skipIf(process.platform !== "linux")(
+  "the files of an archive are root's, and only root may change them, whoever has built it",
+  async () => {
+    const directory = makeTempDir();
+    const program = join(directory, "program");
+    writeFileSync(program, "");
+    chmodSync(program, 0o777);
+    // With this variable, tar acts as if the files belonged to another user.
+    process.env.TAR_OPTIONS = "--owner=builder:1234 --group=builder:1234";
+    const file = await archive("linux-x64", program, directory);
+    const { out } = await runProcess(["tar", "--numeric-owner", "-tvzf", file]);
+    expect(new Set(out.match(/^\S+ \S+/gm))).toEqual(new Set(["-rw-r--r-- 0/0", "-rwxr-xr-x 0/0"]));
+  },
+);
 
 test("what package managers read names files of the release with their sums", () => {
   const sums = new Map(platformNames.map((name) => [name.replace(".exe", ""), "ab12"]));

@@ -65,7 +65,10 @@ sum_of() {
 }
 
 download() {
-  if has curl; then curl -fsSL "$1" -o "$2"
+  # "file://$PWD" is a plain path, in which curl would refuse a space. An encoded one is left to curl.
+  path=${1#file://}
+  if [ "$path" != "$1" ] && [ -f "$path" ]; then cp "$path" "$2"
+  elif has curl; then curl -fsSL "$1" -o "$2"
   elif has wget; then wget -q "$1" -O "$2"
   else fail "nothing can download files: install curl or wget"; fi
 }
