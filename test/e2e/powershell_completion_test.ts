@@ -36,11 +36,20 @@ const zoonWithPaths = `#!/bin/sh
 done
 echo :4`;
 
-test.skipIf(process.platform === "win32" || Bun.which("pwsh") === null).each(["Standard", "Legacy"])(
-  "PowerShell inserts each completion as one argument, with %s passing of arguments",
-  async (passing) => {
+/** As npm's zoon.ps1, which PowerShell prefers, it passes `$args` on. */
+const npmScript = '& "$PSScriptRoot/zoon" $args';
+
+test.skipIf(process.platform === "win32" || Bun.which("pwsh") === null).each([
+  ["Standard", "zoon"],
+  ["Legacy", "zoon"],
+  ["Standard", "zoon.ps1"],
+  ["Legacy", "zoon.ps1"],
+])(
+  "PowerShell inserts each completion as one argument, with %s passing of arguments to %s",
+  async (passing, program) => {
     const bin = makeTempDir();
     writeFileSync(join(bin, "zoon"), zoonWithPaths, { mode: 0o755 });
+    if (program !== "zoon") writeFileSync(join(bin, program), npmScript, { mode: 0o755 });
     const get = (...paths: string[]) => paths.map((path) => [path]);
     const cases: [string, string[][]][] = [
       ["zoon shell get /q/a^", get(...paths)],

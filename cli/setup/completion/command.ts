@@ -10,7 +10,7 @@ it asks the servers that the command would use, and offers nothing if none answe
 
 Examples:
   $ eval "$(zoon completion bash)"
-  $ zoon completion zsh > "\${fpath[1]}/_zoon"
+  $ eval "$(zoon completion zsh)"
   $ zoon completion fish > ~/.config/fish/completions/zoon.fish
   $ zoon completion powershell | Out-String | Invoke-Expression`;
 

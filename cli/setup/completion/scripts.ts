@@ -43,7 +43,12 @@ _zoon() {
   done
   if [[ $lines[-1] == :0 ]]; then _files; else _describe zoon offers; fi
 }
-if [[ $funcstack[1] == _zoon ]]; then _zoon "$@"; else compdef _zoon zoon; fi
+if [[ $funcstack[1] == _zoon ]]; then
+  _zoon "$@"
+else
+  (( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i }
+  compdef _zoon zoon
+fi
 `;
 
 const fish = `# Completion of zoon's commands, flags and paths for fish.
@@ -65,7 +70,7 @@ complete -c zoon -f -a '(__zoon_complete)'
 `;
 
 const powershell = String.raw`# Completion of zoon's commands, flags and paths for PowerShell.
-Register-ArgumentCompleter -Native -CommandName zoon, zoon.exe -ScriptBlock {
+Register-ArgumentCompleter -Native -CommandName zoon, zoon.exe, zoon.cmd -ScriptBlock {
     param($wordToComplete, $command, $cursor)
     # Only within this block: not every element has a Value.
     Set-StrictMode -Off
@@ -81,11 +86,11 @@ Register-ArgumentCompleter -Native -CommandName zoon, zoon.exe -ScriptBlock {
     $flag = [regex]::Match($words[-1], '^--[^=]+=').Value
     # Before version 7.3, an empty argument gets lost.
     if ($words[-1] -eq '' -and $PSNativeCommandArgumentPassing -in $null, 'Legacy') { $words[-1] = '""' }
-    $program, $rest = $words
+    $program, [array]$rest = $words
     $encoding = [Console]::OutputEncoding
     try {
         [Console]::OutputEncoding = [Text.UTF8Encoding]::new()
-        $lines = @(& $program complete '--' $rest 2>$null)
+        $lines = @(& $program complete '--' @rest 2>$null)
     } finally {
         [Console]::OutputEncoding = $encoding
     }

@@ -53,6 +53,20 @@ describe("zoon completion", () => {
     },
   );
 
+  test.skipIf(isQuickRun || Bun.which("zsh") === null)(
+    "the help's line for Zsh works for a new user, and writes only into the home directory",
+    () => {
+      const [line] = /(?<=\$ ).*completion zsh.*/.exec(zoon("completion", "--help").out)!;
+      const script = `zoon() { "$BUN" "$MAIN" "$@"; }; fpath=(/none $fpath); ${line}; echo $_comps[zoon]`;
+      const env = { HOME: makeTempDir(), BUN: process.execPath, MAIN: main };
+      expect(runProcessSync(["zsh", "-f", "-c", script], { env })).toEqual({
+        code: 0,
+        out: "_zoon\n",
+        err: "",
+      });
+    },
+  );
+
   slowTest("completes commands, flags and their values", () => {
     const wordsOf = (...words: string[]) =>
       zoon("complete", "--", ...words).out.split("\n").map((line) => line.split("\t")[0]);
