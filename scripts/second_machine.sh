@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tries the last commit on a machine that has none of this one's programs and habits: a new minimal Debian 13
-# with the newest Node and npm, Docker's hosts file, and an ordinary user. The path of each clone has a space
-# and an accent.
+# with the newest Node and npm, Docker's hosts file, and an ordinary user. The path of each clone has a space,
+# an accent, the names of our own folders, and characters that a pattern or a URL would read.
 set -euo pipefail
 umask 022
 
@@ -10,9 +10,11 @@ usage="Usage: sudo bash scripts/second_machine.sh [STEP…]
 Needs Debian or Ubuntu with mmdebstrap, npm and git, and free ports 2181 to 2183. The default is all steps.
 
   start      \"npm start\" and the installs of the README and the guide, as the ordinary user
-  test       \"npm test\" as that user, with only loopback, in a copy without .git and without git
+  test       \"npm test\" as that user, in a copy without .git and without git. It has only 127.0.0.1,
+             a TMPDIR with noexec, and a wrong value in each variable of docs/guide/environment.md
   release    \"npm run release\" as that user, and a try of its files
-  workflow   \".ci/install\" and the tests that depend on the machine's programs, as root
+  workflow   \".ci/install\" and the tests that depend on the machine's programs, as root.
+             The tests get the same wrong variables
   COMMAND    any other text is a command for root, in a clone
 
 MACHINE=DIRECTORY keeps the machine there, for the next run. NODE=24 chooses another Node."
@@ -24,8 +26,18 @@ url_here() {
   node --print 'url.pathToFileURL(process.cwd()).href'
 }
 
+# Runs a command with the variables of a user who has other habits, and servers of their own.
+with_wrong_variables() {
+  local settings
+  # The tests need the three variables that are left out.
+  mapfile -t settings < <(grep -oE '`[A-Z_][A-Z0-9_]+(…)?[`=]' docs/guide/environment.md |
+    sed -E 's/…/X/; s/^`(.*).$/\1=wrong/' | grep -vE '^(PATH|HOME|TMPDIR)=')
+  env "${settings[@]}" FORCE_COLOR=1 NODE_ENV=production TZ=Asia/Kathmandu LC_ALL=POSIX "$@"
+}
+
 start() {
-  setsid npm start &
+  NODE_ENV=production npm_config_omit=optional FORCE_COLOR=1 ZOON_SERVER=wrong ZOON_AUTH=wrong \
+    SERVER_JVMFLAGS=-Dzookeeper.sessionRequireClientSASLAuth=true setsid npm start &
   local ensemble=$!
   timeout 900 sh -c "until dist/zoon health --ready -s 2181 2>/dev/null; do kill -0 $ensemble || exit; sleep 1; done"
 
@@ -53,7 +65,7 @@ test_without_git() {
   ln -sf /usr/bin/* ../bin
   ln -sf /usr/local/bin/* ../bin
   rm ../bin/git*
-  PATH=$(realpath ../bin) npm test
+  PATH=$(realpath ../bin) TMPDIR=/mnt with_wrong_variables npm test
 }
 
 release() {
@@ -109,17 +121,18 @@ unpack() {
 }
 
 # enter USER SCRIPT [--net]: runs a script on the machine. Its mounts and processes end with it. With --net
-# it has only loopback.
+# it has only 127.0.0.1. In /mnt no program may run.
 enter() {
   local settings
   mapfile -t settings < <(env | grep -iE '^(https?|no)_proxy=')
   # pivot_root, since the kernel allows no user namespace under chroot. The shell stays as process 1.
   unshare --mount --uts --pid --kill-child ${3-} bash -euc '
-    [[ -z $2 ]] || ip link set dev lo up
+    [[ -z $2 ]] || { echo 1 >/proc/sys/net/ipv6/conf/lo/disable_ipv6 && ip link set dev lo up; }
     hostname second
     mount --bind "$1" "$1" && cd "$1" && shift 2
     mount -t proc proc proc && mount --rbind /sys sys && mount --rbind /dev dev
     pivot_root . mnt && hash -r && PATH=/usr/sbin:/usr/bin && umount --lazy /mnt
+    mount -t tmpfs -o noexec tmpfs /mnt
     "$@"; exit' - "$machine" "${3-}" \
     setpriv --reuid "$1" --regid "$1" --init-groups --reset-env \
     env "${settings[@]}" npm_config_registry="$registry" DEBIAN_FRONTEND=noninteractive LANG=C.UTF-8 \
@@ -129,15 +142,15 @@ enter() {
 
 # in_clone USER SCRIPT [--net]
 in_clone() {
-  enter "$1" "$(declare -f url_here start test_without_git release try_release_as_root)
+  enter "$1" "$(declare -f url_here with_wrong_variables start test_without_git release try_release_as_root)
     cd ${clone@Q}; set -x; $2" "${3-}"
 }
 
 # make_clone USER
 make_clone() {
   local folder
-  folder="/home/user/józef projects $1-$(date +%s)"
-  clone=$folder/zoon
+  folder="/home/user/józef [projects] {a,b} (c)+ #1 %20 $1-$(date +%s)"
+  clone=$folder/src/cli/test/kit/zoon
   git -c advice.detachedHead=false -c safe.directory='*' clone --quiet --no-local "$root" "$machine$clone"
   enter root "chown -R $1: ${folder@Q}"
 }
@@ -153,7 +166,8 @@ run_step() {
       ;;
     workflow)
       # The other interop tests need Apache 3.8, and Debian 13 has 3.9.
-      make_clone root && in_clone root "bash .ci/install && npm test -- e2e test/interop/toolchains_test.ts"
+      make_clone root &&
+        in_clone root "bash .ci/install && with_wrong_variables npm test -- e2e test/interop/toolchains_test.ts"
       ;;
     *) make_clone root && in_clone root "$1" ;;
   esac
