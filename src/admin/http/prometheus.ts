@@ -32,13 +32,12 @@ export function formatPrometheus(view: StatusView): string {
   out.addValue("process_resident_memory_bytes", "gauge", view.process.residentBytes());
   for (const [name, samples] of Map.groupBy(readOwnMetrics(view), ({ prometheus }) => `zoon_${prometheus}`)) {
     const [{ kind, label, value }] = samples;
-    if (label === undefined) out.addValue(name, kind, value);
-    else {out.addLabelledValues(
-        name,
-        kind,
-        label[0],
-        new Map(samples.map((each) => [each.label![1], each.value])),
-      );}
+    if (label === undefined) {
+      out.addValue(name, kind, value);
+    } else {
+      const values = new Map(samples.map((each) => [each.label![1], each.value]));
+      out.addLabelledValues(name, kind, label[0], values);
+    }
     if (name === "zoon_disk_error") addHealth(out, view);
   }
   const roles = modes.map((mode) => [mode, view.serving && view.mode === mode ? 1 : 0] as const);
