@@ -4,7 +4,9 @@
  */
 import { expect, test } from "bun:test";
 import { limitNames } from "../../src/admin/limit_table.ts";
+import { readOwnMetrics } from "../../src/admin/own_metrics.ts";
 import type { Flavor } from "../kit/server.ts";
+import { statusWithAllMetrics } from "../kit/status.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
 import { isLooking, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
@@ -136,19 +138,17 @@ const alikeKeys = [
   "zk_cnt_observer_sync_time",
 ];
 
-/** Those that only Zoon has. */
+const limits = limitNames.map((name) => ({ name, used: 0, max: 1, refusals: 0 }));
+
+/** Those that only Zoon has: its table of metrics, and the fields that `mntr` adds to that table. */
 const ownKeys = [
-  "zk_disk_error",
-  "zk_followers",
-  "zk_sick",
-  "zk_recent_elections",
-  "zk_recent_fsync_ms",
-  "zk_recent_looking_count",
-  "zk_tree_bytes",
-  "zk_max_tree_bytes",
-  "zk_tree_full_refused_writes",
-  ...limitNames.flatMap((name) => ["used", "max", "refusals"].map((field) => `zk_limit_${field}_${name}`)),
-];
+  ...readOwnMetrics({ ...statusWithAllMetrics(), limits }).flatMap(({ mntr }) => mntr ?? []),
+  "followers",
+  "sick",
+  "recent_elections",
+  "recent_fsync_ms",
+  "recent_looking_count",
+].map((name) => `zk_${name}`);
 
 /** Zoon's keys that explain an election, or that a busy machine can cause. */
 const occasionalKeys = /^zk_(elected_by|vote_of|sick|late_ack_ms|blocked_quorum_port)_/;
