@@ -112,28 +112,28 @@ export function findOptionValueProblem(
   return null;
 }
 
-export const isNumber: Check = (value, name) =>
+export const findNumberProblem: Check = (value, name) =>
   typeof value === "number" && !Number.isNaN(value)
     ? null
     : `${name} must be a number, not ${describeValue(value)}`;
 
-export const isFlag: Check = (value, name) =>
+export const findBooleanProblem: Check = (value, name) =>
   typeof value === "boolean" ? null : `${name} must be true or false, not ${describeValue(value)}`;
 
-export const isText: Check = (value, name) =>
+export const findStringProblem: Check = (value, name) =>
   typeof value === "string" ? null : `${name} must be a string, not ${describeValue(value)}`;
 
-export const isFunction: Check = (value, name) =>
+export const findFunctionProblem: Check = (value, name) =>
   typeof value === "function" ? null : `${name} must be a function, not ${describeValue(value)}`;
 
-export const isOneOf = (...choices: readonly string[]): Check => (value, name) =>
+export const makeChoiceCheck = (...choices: readonly string[]): Check => (value, name) =>
   findChoiceProblem(name, value, choices);
 
-export const isList: Check = (value, name) =>
+export const findArrayProblem: Check = (value, name) =>
   Array.isArray(value) ? null : `${name} must be an array, not ${describeValue(value)}`;
 
 /** Checks for PEM text of certificates and keys. Programs often pass a file name by mistake. */
-const isPem: Check = (value, name) => {
+const findPemProblem: Check = (value, name) => {
   const all = Array.isArray(value) ? value : [value];
   const isWrong = all.some((each) => typeof each === "string" && !each.includes("-----BEGIN "));
   return isWrong
@@ -141,40 +141,40 @@ const isPem: Check = (value, name) => {
     : null;
 };
 
-const isTls: Check = (value) =>
+const findTlsOptionsProblem: Check = (value) =>
   findOptionValueProblem(value, {
-    ca: isPem,
-    cert: isPem,
-    key: isPem,
-    passphrase: isText,
-    serverName: isText,
+    ca: findPemProblem,
+    cert: findPemProblem,
+    key: findPemProblem,
+    passphrase: findStringProblem,
+    serverName: findStringProblem,
   }, {
     caFile: "ca, with the file's contents",
     certFile: "cert, with the file's contents",
     servername: "serverName",
   });
 
-const isAnything: Check = () => null;
+const acceptAnyValue: Check = () => null;
 
 const connectChecks: Readonly<Record<string, Check>> = {
   // The client and the login code check these two options themselves.
-  sessionTimeoutMs: isAnything,
-  sasl: isAnything,
-  connectTimeoutMs: isNumber,
-  onAttemptFailed: isFunction,
+  sessionTimeoutMs: acceptAnyValue,
+  sasl: acceptAnyValue,
+  connectTimeoutMs: findNumberProblem,
+  onAttemptFailed: findFunctionProblem,
   auth: (value) =>
     Array.isArray(value)
       ? null
       : 'auth must be an array such as [{ scheme: "digest", auth: "user:password" }]',
-  tls: isTls,
-  readOnlyAllowed: isFlag,
+  tls: findTlsOptionsProblem,
+  readOnlyAllowed: findBooleanProblem,
   session: (value) =>
     typeof (value as { readonly id?: unknown }).id === "bigint"
       ? null
       : "session must be { id, password }: the sessionId and sessionPassword of another client",
-  replyBytesMax: isNumber,
-  requestBytesMax: isNumber,
-  requestsMax: isNumber,
+  replyBytesMax: findNumberProblem,
+  requestBytesMax: findNumberProblem,
+  requestsMax: findNumberProblem,
 };
 
 export function findConnectOptionsProblem(options: unknown): string | null {
@@ -200,11 +200,16 @@ export function findConnectOptionsProblem(options: unknown): string | null {
 
 /** @param request The argument of `reconfig()`. */
 export function findReconfigArgumentProblem(request: unknown): string | null {
-  const isMembers: Check = (value, name) =>
+  const findMembersProblem: Check = (value, name) =>
     typeof value === "string" || Array.isArray(value)
       ? null
       : `${name} must be a string or an array, not ${describeValue(value)}`;
-  const checks = { joining: isMembers, leaving: isMembers, newMembers: isMembers, fromConfig: isNumber };
+  const checks = {
+    joining: findMembersProblem,
+    leaving: findMembersProblem,
+    newMembers: findMembersProblem,
+    fromConfig: findNumberProblem,
+  };
   const foreign = { add: "joining", remove: "leaving", members: "newMembers" };
   const problem = findOptionValueProblem(request ?? null, checks, foreign);
   if (problem !== null) return problem;

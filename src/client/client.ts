@@ -6,8 +6,11 @@ import { OpCode } from "../protocol/op_code.ts";
 import type { Stat } from "../protocol/stat.ts";
 import { AddWatchMode as AddWatchModeCode, WatcherType as WatcherTypeCode } from "../protocol/watch_event.ts";
 import {
+  findArrayProblem,
+  findBooleanProblem,
   findChoiceProblem,
   findDataProblem,
+  findFunctionProblem,
   findListenerProblem,
   findOptionValueProblem,
   findPathArgumentProblem,
@@ -15,9 +18,6 @@ import {
   findReconfigArgumentProblem,
   findVersionProblem,
   findWatchProblem,
-  isFlag,
-  isFunction,
-  isList,
   joinWithCommas,
 } from "./arguments.ts";
 import { ClientSession } from "./client_session.ts";
@@ -92,7 +92,8 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   #deleteWithOptions(path: string, options: types.DeleteOptions): Promise<void> {
-    const problem = findPathArgumentProblem(path) ?? findOptionValueProblem(options, { recursive: isFlag });
+    const problem = findPathArgumentProblem(path) ??
+      findOptionValueProblem(options, { recursive: findBooleanProblem });
     if (problem !== null) return Promise.reject(makeBadArgumentsError("delete", path, problem));
     return options.recursive === true ? deleteRecursively(this, path) : this.delete(path);
   }
@@ -211,7 +212,7 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   multiRead(reads: readonly types.ReadOp[]): Promise<types.ReadResult[]> {
-    const problem = isList(reads, "reads") ?? findFirstError(reads, findReadOpError);
+    const problem = findArrayProblem(reads, "reads") ?? findFirstError(reads, findReadOpError);
     if (problem === null && reads.length === 0) return this.#answerEmptyRequest("multiRead");
     return this.request(kinds.multiRead(reads), null, problem, (writer) => {
       for (const { op, path } of reads) {
@@ -232,7 +233,7 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   async watch(path: string, options?: { readonly recursive?: boolean }): Promise<WatchStream> {
-    const problem = findOptionValueProblem(options, { recursive: isFlag });
+    const problem = findOptionValueProblem(options, { recursive: findBooleanProblem });
     if (problem !== null) throw makeBadArgumentsError("watch", null, problem);
     const mode = options?.recursive === true ? "persistentRecursive" : "persistent";
     const stream: EventStream = new EventStream(path, () => this.#dropWatch(path, mode, stream.listener));
@@ -247,7 +248,7 @@ export class Client extends ClientSession implements ZooKeeper {
   ): Promise<void> {
     const problem = findPathArgumentProblem(path) ??
       findChoiceProblem("a type", type, Object.keys(WatcherTypeCode)) ??
-      findOptionValueProblem(options, { listener: isFunction, local: isFlag });
+      findOptionValueProblem(options, { listener: findFunctionProblem, local: findBooleanProblem });
     const refusal = this.findRequestError("removeWatches", path, problem);
     if (refusal !== null) return Promise.reject(refusal);
     const { listener, local = false } = options;

@@ -1,7 +1,12 @@
 import type { JuteWriter } from "../jute/writer.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { findConnectOptionsProblem, findCredentialsProblem, isFunction, isNumber } from "./arguments.ts";
+import {
+  findConnectOptionsProblem,
+  findCredentialsProblem,
+  findFunctionProblem,
+  findNumberProblem,
+} from "./arguments.ts";
 import { formatServer, parseConnectionString } from "./connection_string.ts";
 import { type Problem, toArgumentError } from "./create_request.ts";
 import { type ClientEnvironment, closingKey, environmentKey, openedKey, warnKey } from "./environment.ts";
@@ -120,13 +125,13 @@ export class ClientSession {
   }
 
   onState(listener: (change: types.StateChange) => void): () => void {
-    const problem = isFunction(listener, "a listener");
+    const problem = findFunctionProblem(listener, "a listener");
     if (problem !== null) throw makeBadArgumentsError("onState", null, problem);
     return this.#delivery.onState(listener);
   }
 
   connected(timeoutMs = Infinity): Promise<void> {
-    const refusal = toArgumentError("connected", null, isNumber(timeoutMs, "timeoutMs"));
+    const refusal = toArgumentError("connected", null, findNumberProblem(timeoutMs, "timeoutMs"));
     if (refusal !== null) return Promise.reject(refusal);
     if (this.#link.machine.established) return Promise.resolve();
     const death = this.#findEndError("connect", null);

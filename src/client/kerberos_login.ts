@@ -2,7 +2,7 @@
 import { decodeBase64, encodeBase64 } from "../base/bytes.ts";
 import { GssapiClient, GssError } from "../protocol/sasl/gssapi.ts";
 import type { SaslMechanism } from "./types.ts";
-import { isFunction } from "./arguments.ts";
+import { findFunctionProblem } from "./arguments.ts";
 import { makeBadArgumentsError } from "./errors.ts";
 
 /**
@@ -33,7 +33,7 @@ export interface KerberosClient {
 export function kerberosLogin(
   begin: (host: string) => KerberosClient | Promise<KerberosClient>,
 ): SaslMechanism {
-  const problem = isFunction(begin, "begin");
+  const problem = findFunctionProblem(begin, "begin");
   if (problem !== null) throw makeBadArgumentsError("kerberosLogin", null, problem);
   return async (host) => {
     const client = await begin(host);

@@ -57,7 +57,7 @@ function findSourceProblem(source: unknown, isLasting: boolean): string | null {
 }
 
 /** Checks the name of a member, service or the like, which is used as a znode name. */
-export const isName: Check = (value, name) =>
+export const findNameProblem: Check = (value, name) =>
   typeof value === "string" && value !== "" && !value.includes("/")
     ? null
     : `${name} must be a non-empty string without a slash`;

@@ -9,7 +9,7 @@ import { RecipeStatus } from "./_status.ts";
 import { InvalidDataError } from "./errors.ts";
 import { retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, throwIfProblem } from "./_arguments.ts";
-import { isFunction } from "../client/arguments.ts";
+import { findFunctionProblem } from "../client/arguments.ts";
 
 /** A schema from zod, Valibot, ArkType or any other library that supports Standard Schema. */
 export interface StandardSchema<T> {
@@ -83,7 +83,9 @@ export class Config<T> implements AsyncDisposable {
       path,
       isSchema ? null : "a configuration needs a schema from zod, Valibot or ArkType",
     );
-    if (options.parse !== undefined) throwIfProblem("config", path, isFunction(options.parse, "parse"));
+    if (options.parse !== undefined) {
+      throwIfProblem("config", path, findFunctionProblem(options.parse, "parse"));
+    }
     const config = new Config(source, path, schema, options);
     const opening = new Promise<void>((resolve, reject) => void config.#follow(resolve, reject));
     try {

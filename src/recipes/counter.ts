@@ -6,7 +6,7 @@ import { type AclOption, Recipe } from "./_recipe.ts";
 import type { RecipeSession } from "./_session.ts";
 import { InvalidDataError } from "./errors.ts";
 import { type OptionChecks, throwIfProblem } from "./_arguments.ts";
-import { findAclTypeProblem, isNumber, isOneOf } from "../client/arguments.ts";
+import { findAclTypeProblem, findNumberProblem, makeChoiceCheck } from "../client/arguments.ts";
 
 /**
  * How a counter's number is stored: `text` as kazoo's `Counter` does (`42`), `int32` as Curator's
@@ -21,7 +21,7 @@ export interface CounterOptions extends AclOption {
 }
 
 const counterOptions: OptionChecks = {
-  checks: { format: isOneOf("text", "int32", "int64"), acl: findAclTypeProblem },
+  checks: { format: makeChoiceCheck("text", "int32", "int64"), acl: findAclTypeProblem },
 };
 
 /** Maximum backoff before an addition is retried after a conflict with another client, in ms. */
@@ -63,7 +63,7 @@ export class Counter extends Recipe {
     options: WaitOptions = {},
   ): Promise<{ readonly before: number; readonly after: number }> {
     return this.within("add", options, async (session, deadline) => {
-      throwIfProblem("add", this.path, isNumber(delta, "what add() takes first"));
+      throwIfProblem("add", this.path, findNumberProblem(delta, "what add() takes first"));
       for (let backoffMs = 1;; backoffMs = Math.min(backoffMs * 2, backoffMsMax)) {
         const { value: before, version } = await deadline.race(this.#read(session));
         const after = before + delta;

@@ -2,7 +2,7 @@ import { ConnectionLossError, SessionExpiredError } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { onAbort, type SignalOption } from "./_deadline.ts";
 import { throwIfProblem } from "./_arguments.ts";
-import { isFunction } from "../client/arguments.ts";
+import { findFunctionProblem } from "../client/arguments.ts";
 
 /**
  * Calls `work` with a session, and calls it again with a new one whenever the session has expired. An expired
@@ -31,7 +31,7 @@ export async function eachSession<T>(
 ): Promise<T> {
   const problem = typeof connect !== "function"
     ? "the first argument must be a function that opens a session: () => connect(…)"
-    : isFunction(work, "the second argument");
+    : findFunctionProblem(work, "the second argument");
   throwIfProblem("eachSession", null, problem);
   const { signal } = options;
   for (;;) {

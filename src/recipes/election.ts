@@ -20,7 +20,14 @@ import { type HoldOptions, type Lock, type LockOptions, retryUnderLock } from ".
 import { LineLock } from "./mutex.ts";
 import { hasNextSession, retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, type OptionChecks, throwIfProblem } from "./_arguments.ts";
-import { findAclTypeProblem, isFlag, isFunction, isNumber, isOneOf, isText } from "../client/arguments.ts";
+import {
+  findAclTypeProblem,
+  findBooleanProblem,
+  findFunctionProblem,
+  findNumberProblem,
+  findStringProblem,
+  makeChoiceCheck,
+} from "../client/arguments.ts";
 
 /** Options of an {@linkcode Election}. */
 export interface ElectionOptions extends HoldOptions {
@@ -41,11 +48,11 @@ export interface ElectionOptions extends HoldOptions {
 
 const electionOptions: OptionChecks = {
   checks: {
-    id: isText,
+    id: findStringProblem,
     acl: findAclTypeProblem,
-    layout: isOneOf("selector", "latch", "kazoo"),
-    graceMs: isNumber,
-    strict: isFlag,
+    layout: makeChoiceCheck("selector", "latch", "kazoo"),
+    graceMs: findNumberProblem,
+    strict: findBooleanProblem,
   },
   foreign: { name: "id", data: "id", timeoutMs: "timeoutMs in campaign()" },
 };
@@ -125,7 +132,7 @@ export class Election {
     lead: (term: Lock) => T | Promise<T>,
     options: SignalOption = {},
   ): Promise<T> {
-    throwIfProblem("elect", this.path, isFunction(lead, "what run() takes"));
+    throwIfProblem("elect", this.path, findFunctionProblem(lead, "what run() takes"));
     const { signal } = options;
     return await retryUnderLock(() => this.campaign({ signal }), lead, signal);
   }

@@ -7,7 +7,7 @@ import { Presence } from "./_presence.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import type { Cache } from "./cache.ts";
 import { retryAcrossSessions, type SessionSource } from "./sessions.ts";
-import { isName, throwIfProblem } from "./_arguments.ts";
+import { findNameProblem, throwIfProblem } from "./_arguments.ts";
 
 /** A member of a {@linkcode Group}. */
 export interface Member {
@@ -57,7 +57,7 @@ export class Group extends Recipe<SessionSource> {
     id: string,
     options: WaitOptions & { readonly data?: DataInput | undefined } = {},
   ): Promise<Membership> {
-    throwIfProblem("join", this.path, isName(id, "an id"));
+    throwIfProblem("join", this.path, findNameProblem(id, "an id"));
     const presence = new Presence(this.source, this.path, id, {
       recipe: "member",
       mode: "ephemeral",

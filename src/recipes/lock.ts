@@ -8,11 +8,11 @@ import { SelfDeadlockError } from "./errors.ts";
 import { checkRecipe, type OptionChecks, throwIfProblem } from "./_arguments.ts";
 import {
   findAclTypeProblem,
+  findBooleanProblem,
   findDataProblem,
-  isFlag,
-  isFunction,
-  isNumber,
-  isOneOf,
+  findFunctionProblem,
+  findNumberProblem,
+  makeChoiceCheck,
 } from "../client/arguments.ts";
 
 /**
@@ -82,10 +82,10 @@ const lockOptions: OptionChecks = {
   checks: {
     data: findDataProblem,
     acl: findAclTypeProblem,
-    layout: isOneOf("curator", "kazoo"),
-    graceMs: isNumber,
-    strict: isFlag,
-    reentrant: isFlag,
+    layout: makeChoiceCheck("curator", "kazoo"),
+    graceMs: findNumberProblem,
+    strict: findBooleanProblem,
+    reentrant: findBooleanProblem,
   },
   foreign: { timeoutMs: "timeoutMs in acquire() or run()", timeout: "timeoutMs in acquire() or run()" },
 };
@@ -131,7 +131,7 @@ export abstract class Lockable {
    * @returns What `work` returns.
    */
   async run<T>(work: (lock: Lock) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
-    throwIfProblem("lock", this.path, isFunction(work, "what run() takes"));
+    throwIfProblem("lock", this.path, findFunctionProblem(work, "what run() takes"));
     const lock = await this.acquire(options);
     try {
       return await runInScope(this.scopesOf(lock), () => work(lock));

@@ -8,7 +8,7 @@ import { RecipeSession } from "./_session.ts";
 import { type Lock, Lockable, type LockOptions, type Scope } from "./lock.ts";
 import { Mutex } from "./mutex.ts";
 import { throwIfProblem } from "./_arguments.ts";
-import { isList } from "../client/arguments.ts";
+import { findArrayProblem } from "../client/arguments.ts";
 
 /**
  * The mutexes of several paths as one lock: it holds all or none. It takes them in the order of their paths,
@@ -23,7 +23,7 @@ export class MultiLock extends Lockable {
   readonly #mutexes: readonly Mutex[];
 
   constructor(zk: ZooKeeper, paths: readonly string[], options: LockOptions = {}) {
-    throwIfProblem("lock", null, isList(paths, "the second argument"));
+    throwIfProblem("lock", null, findArrayProblem(paths, "the second argument"));
     const sorted = [...new Set(paths)].sort();
     throwIfProblem("lock", null, sorted.length > 0 ? null : "at least one path is required");
     super(zk, sorted.join(" "), options);

@@ -10,7 +10,7 @@ import { NotHeldError } from "./errors.ts";
 import type { Lock, Lockable, LockOptions } from "./lock.ts";
 import { LineLock } from "./mutex.ts";
 import { throwIfProblem } from "./_arguments.ts";
-import { isText } from "../client/arguments.ts";
+import { findStringProblem } from "../client/arguments.ts";
 
 /**
  * A lock for many readers or one writer. Clients get it in the order in which they asked, so new readers wait
@@ -49,7 +49,11 @@ export class ReadWriteLock {
    * @throws {ConnectionLossError} No server answered within `timeoutMs`.
    */
   async downgrade(writeLock: Lock, options: WaitOptions = {}): Promise<Lock> {
-    throwIfProblem("lock", this.path, isText(writeLock?.path, "the path of the lock from write.acquire()"));
+    throwIfProblem(
+      "lock",
+      this.path,
+      findStringProblem(writeLock?.path, "the path of the lock from write.acquire()"),
+    );
     const writer = nodeName(writeLock.path);
     const number = parseWriterSequence(writer);
     if (number === null || parentPath(writeLock.path) !== this.path) {

@@ -15,14 +15,14 @@ import {
 import type { RecipeSession } from "./_session.ts";
 import { Cache } from "./cache.ts";
 import { retryAcrossSessions, sessionOf, type SessionSource } from "./sessions.ts";
-import { isName, throwIfProblem } from "./_arguments.ts";
+import { findNameProblem, throwIfProblem } from "./_arguments.ts";
 import {
   type Check,
+  findBooleanProblem,
+  findNumberProblem,
   findOptionValueProblem,
-  isFlag,
-  isNumber,
-  isOneOf,
-  isText,
+  findStringProblem,
+  makeChoiceCheck,
 } from "../client/arguments.ts";
 
 export type { ServiceInstance } from "./_service_instance.ts";
@@ -65,17 +65,17 @@ const modes: Readonly<Record<ServiceInstance["serviceType"], PresenceMode>> = {
 };
 
 const instanceChecks: Readonly<Record<keyof ServiceInstance, Check>> = {
-  name: (value) => isName(value, "a service's name"),
-  id: (value) => isName(value, "an id"),
-  address: isText,
-  port: isNumber,
-  sslPort: isNumber,
+  name: (value) => findNameProblem(value, "a service's name"),
+  id: (value) => findNameProblem(value, "an id"),
+  address: findStringProblem,
+  port: findNumberProblem,
+  sslPort: findNumberProblem,
   payload: () => null,
-  registrationTimeUTC: isNumber,
-  serviceType: isOneOf(...serviceTypes),
+  registrationTimeUTC: findNumberProblem,
+  serviceType: makeChoiceCheck(...serviceTypes),
   uriSpec: (value) =>
     isUriSpec(value) ? null : 'uriSpec is { parts: [{ value: "address", variable: true }, …] }',
-  enabled: isFlag,
+  enabled: findBooleanProblem,
 };
 
 /** Validates the argument of `register()`. @returns An error message, or null. */
@@ -84,7 +84,7 @@ function findRegistrationProblem(registration: unknown): string | null {
   if (typeof registration !== "object" || typeof address !== "string") {
     return 'a service needs a name and an address: { name: "api", address: "10.0.0.7", port: 8080 }';
   }
-  return isName(name, "a service's name") ?? findOptionValueProblem(registration, instanceChecks);
+  return findNameProblem(name, "a service's name") ?? findOptionValueProblem(registration, instanceChecks);
 }
 
 /** Validates the argument of `update()`. @returns An error message, or null. */
@@ -185,11 +185,12 @@ export class Services extends Recipe<SessionSource> {
     options: WaitOptions & { readonly strategy?: PickStrategy | undefined } = {},
   ): Promise<Service> {
     const { strategy } = options;
-    const isKnown = isOneOf("roundRobin", "random", "sticky");
+    const findStrategyProblem = makeChoiceCheck("roundRobin", "random", "sticky");
     throwIfProblem(
       "discover",
       this.path,
-      isName(name, "a service's name") ?? (strategy === undefined ? null : isKnown(strategy, "strategy")),
+      findNameProblem(name, "a service's name") ??
+        (strategy === undefined ? null : findStrategyProblem(strategy, "strategy")),
     );
     const { clock, random } = sessionOf(this.source);
     const cache = await Cache.open(this.source, childPath(this.path, name), options);

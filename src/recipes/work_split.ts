@@ -10,7 +10,7 @@ import { Group } from "./group.ts";
 import { type Lock, retryUnderLock } from "./lock.ts";
 import { Mutex } from "./mutex.ts";
 import { throwIfProblem } from "./_arguments.ts";
-import { isFunction, isList } from "../client/arguments.ts";
+import { findArrayProblem, findFunctionProblem } from "../client/arguments.ts";
 
 /** Options of {@linkcode WorkSplit.run}. */
 export interface WorkSplitOptions extends SignalOption {
@@ -35,7 +35,7 @@ export class WorkSplit extends Recipe {
 
   constructor(zk: ZooKeeper, path: string, items: readonly string[], options: AclOption = {}) {
     super("split", { source: zk, path, options });
-    throwIfProblem("split", path, isList(items, "items"));
+    throwIfProblem("split", path, findArrayProblem(items, "items"));
     this.items = items;
   }
 
@@ -53,7 +53,7 @@ export class WorkSplit extends Recipe {
     work: (item: string, lock: Lock) => void | Promise<void>,
     options: WorkSplitOptions = {},
   ): Promise<never> {
-    throwIfProblem("split", this.path, isFunction(work, "what run() takes"));
+    throwIfProblem("split", this.path, findFunctionProblem(work, "what run() takes"));
     const id = options.id ?? RecipeSession.of(this.source).uuid();
     const failed = new AbortController();
     const signal = options.signal === undefined
