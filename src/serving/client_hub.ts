@@ -34,7 +34,7 @@ import { HeldConnections, type HoldOrReason } from "./held_connections.ts";
 import { OutBuffers } from "./out_buffers.ts";
 import type { HubWorkers, Role } from "./role.ts";
 import { SessionLeases } from "./session_leases.ts";
-import { PendingHandshakes } from "./pending_handshakes.ts";
+import { PendingConnectRequests } from "./pending_connect_requests.ts";
 import { WordAnswers } from "./word_answers.ts";
 import { WriteBodies } from "./write_bodies.ts";
 
@@ -99,7 +99,7 @@ export class ClientHub implements DatabaseEffects {
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
   readonly #options: ClientHubOptions;
   readonly #watchSweep: Alarm;
-  readonly #pendingHandshakes: PendingHandshakes;
+  readonly #pendingConnectRequests: PendingConnectRequests;
   #role: Role | null = null;
   #servesClients = true;
 
@@ -145,7 +145,7 @@ export class ClientHub implements DatabaseEffects {
       this.watches.sweep(sweptAtOnce);
       this.#sweepSoon();
     });
-    this.#pendingHandshakes = new PendingHandshakes(clock, (connection, request) => {
+    this.#pendingConnectRequests = new PendingConnectRequests(clock, (connection, request) => {
       this.turn.begin();
       this.#connect(connection, request);
     });
@@ -182,7 +182,7 @@ export class ClientHub implements DatabaseEffects {
     if (servesClients && !this.isReadOnly) this.held.onServing(role);
     else this.held.closeAll("the new role cannot serve these clients");
     if (servesClients) this.workers?.onServing(role);
-    this.#pendingHandshakes.end();
+    this.#pendingConnectRequests.end();
     this.#options.onRole?.(role.mode);
   }
 
@@ -194,7 +194,7 @@ export class ClientHub implements DatabaseEffects {
   becomeIdle(held: HoldOrReason = { reason: "the server has left its role" }): void {
     this.turn.send();
     if (this.#role !== null) {
-      this.#pendingHandshakes.begin(this.#options.config.tickMs * electionWaitTicks);
+      this.#pendingConnectRequests.begin(this.#options.config.tickMs * electionWaitTicks);
       this.held.hold(this.connections.all(), held);
       this.#options.onRole?.(null);
     }
@@ -268,14 +268,14 @@ export class ClientHub implements DatabaseEffects {
       connection.end();
       connection.flush();
     }
-    this.#pendingHandshakes.end();
+    this.#pendingConnectRequests.end();
     this.#role = this.clients.role = null;
   }
 
   /** Opens or continues a session: calls `onSessionReady` or `onSessionInvalid`, or closes the connection. */
   onConnectRequest(connection: Connection, request: ConnectRequest): void {
     this.metrics.connectionRequests.add(1);
-    if (!this.#pendingHandshakes.add(connection, request)) this.#connect(connection, request);
+    if (!this.#pendingConnectRequests.add(connection, request)) this.#connect(connection, request);
   }
 
   #connect(connection: Connection, request: ConnectRequest): void {

@@ -7,7 +7,7 @@ import type { Connection } from "./connection.ts";
  * refused may pause for a second. So for a short time after a server has lost its role, connect requests wait
  * for the next one. (Apache refuses them.)
  */
-export class PendingHandshakes {
+export class PendingConnectRequests {
   readonly #clock: Clock;
   readonly #answer: (connection: Connection, request: ConnectRequest) => void;
   readonly #pending: [Connection, ConnectRequest][] = [];
