@@ -50,7 +50,7 @@ export const clientKeys = {
   }),
   "jute.maxbuffer.extrasize": defineSetting(javaInteger({ min: 0, unit: bytes }), {
     defaultText: "`jute.maxbuffer`",
-    about: "how much larger than `jute.maxbuffer` a txn may be",
+    about: "how much larger than `jute.maxbuffer` a txn may be; a value below 1024 counts as 1024",
   }),
   largeRequestThreshold: defineSetting(javaInteger({ min: -1, unit: bytes }), {
     default: -1,

@@ -36,7 +36,7 @@ export const diskKeys = {
   }),
   preAllocSize: defineSetting(decimalInteger({ unit: "KB" }), {
     default: 65_536,
-    about: "a transaction log is preallocated in steps of this size",
+    about: "a transaction log is preallocated in steps of this size; 0 turns preallocation off",
   }),
   txnLogSizeLimitInKb: defineSetting(javaInteger({ min: -1, unit: "KB" }), {
     default: -1,
@@ -44,7 +44,7 @@ export const diskKeys = {
   }),
   snapCount: defineSetting(javaInteger(), {
     default: 100_000,
-    about: "maximum number of txns between two snapshots",
+    about: "maximum number of txns between two snapshots; a value below 2 counts as 2",
   }),
   snapSizeLimitInKb: defineSetting(javaInteger({ min: -1, unit: "KB" }), {
     default: 4_194_304,
@@ -73,7 +73,7 @@ export const diskKeys = {
   }),
   "autopurge.snapRetainCount": defineSetting(markFileOnly(decimalInteger()), {
     default: 3,
-    about: "number of snapshots a purge keeps; at least 3",
+    about: "number of snapshots a purge keeps; a value below 3 counts as 3",
   }),
   "autopurge.snapRetainDays": defineSetting(markFileOnly(decimalInteger({ min: 0 })), {
     about: "also keep the files that [history and undelete](look-back.md) need for this many days. " +

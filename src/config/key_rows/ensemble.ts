@@ -54,7 +54,7 @@ export const ensembleKeys = {
   tcpKeepAlive: defineSetting(flag, { default: false, about: "use TCP keep-alive between servers" }),
   commitLogCount: defineSetting(decimalInteger(), {
     default: 500,
-    about: "committed txns to keep in memory, for followers that lag",
+    about: "committed txns to keep in memory, for followers that lag; a value below 500 counts as 500",
   }),
   snapshotSizeFactor: defineSetting(fraction(-1, 1), {
     default: 0.33,
