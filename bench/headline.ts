@@ -12,17 +12,25 @@ import { tableText } from "./markdown.ts";
 
 export const readmeFile: string = join(root, "README.md");
 
-/** Title in the README, row in docs/performance.md, Zoon's column there, and the unit of the figures. */
+/**
+ * Title in the README, row in docs/performance.md, Zoon's column there, and the unit of the figures. Apache's
+ * figure and the ratio are in the next two columns.
+ */
 const headlines = [
-  ["reads a second, pipelined", "get, 48 clients, pipelined", 1, ""],
-  ["writes a second, pipelined", "set, 48 clients, pipelined", 1, ""],
-  ["writes a second, not pipelined", "set, 48 clients", 1, ""],
-  ["the same on a slow disk", "set, 48 clients", 4, ""],
-  ["writes a second of one client", "set, 1 client", 1, ""],
-  ["memory for a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, " MB"],
-  ["start of three servers", "three servers: start to ready, ms", 1, " ms"],
-  ["failover after `kill -9`", "leader killed to the next acknowledged write, median, ms", 1, " ms"],
-  ["one `get` with `zoon shell` or `zkCli.sh`", "shell: one get, ms", 1, " ms"],
+  ["reads per second, 48 pipelined clients", "get, 48 clients, pipelined", 1, ""],
+  ["writes per second, 48 pipelined clients", "set, 48 clients, pipelined", 1, ""],
+  ["writes per second, 48 clients", "set, 48 clients", 1, ""],
+  ["writes per second, 48 clients, slow disk", "set, 48 clients", 4, ""],
+  ["writes per second, 1 client", "set, 1 client", 1, ""],
+  ["memory of a server with a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, " MB"],
+  ["time to start three servers", "three servers: start to ready, ms", 1, " ms"],
+  [
+    "time without writes after `kill -9` of the leader",
+    "leader killed to the next acknowledged write, median, ms",
+    1,
+    " ms",
+  ],
+  ["time to run one `get` with `zoon shell` or `zkCli.sh`", "shell: one get, ms", 1, " ms"],
 ] as const;
 
 /**
@@ -35,18 +43,23 @@ export function formatHeadline(performance: string): string {
   const figures = headlines.map(([title, measure, column, unit]) => {
     const row = rows.find(([name]) => name === measure);
     if (row === undefined) throw new Error(`docs/performance.md has no row "${measure}"`);
-    return [title, row[column] + unit, row[column + 1] + unit];
+    const [zoon, apache, ratioWithRange] = row.slice(column);
+    return [title, zoon + unit, apache + unit, ratioWithRange.replace(/ \(.*/, "")];
   });
   const run = /(\d+ cores \(.*\)), .*\n(Zoon \S+) on .*Apache ZooKeeper (\d+\.\d+)/.exec(performance);
   if (run === null) throw new Error("docs/performance.md does not name the machine and the versions");
   const [, machine, zoon, apache] = run;
   const cores = machine.replace(/\((R|TM)\)| Processor/g, "");
   return `<!-- deno-fmt-ignore -->
-${tableText(["", "Zoon", `Apache ${apache}`], figures)}
+${tableText(["", "Zoon", `Apache ${apache}`, "ratio"], figures)}
 
-${zoon}. For the rates, three servers and 48 clients (or one) share ${cores}.
-A _pipelined_ client keeps 32 requests in flight. The slow disk adds 2 ms per fsync.
-[Performance](docs/performance.md) has the method, ranges and ties.`;
+The _ratio_ is Zoon's figure divided by Apache's. For reads and writes per second, Zoon is better if the ratio is above 1.
+For memory and times, Zoon is better if the ratio is below 1. Each column is the median of several rounds, and each round has its own
+ratio. So the ratio can differ from the quotient of the two figures beside it.
+
+Measured with ${zoon} on ${cores}. For reads and writes per second, three servers and all clients share those cores.
+A _pipelined_ client keeps 32 requests in flight. The other clients wait for each reply. On the _slow disk_, each fsync takes 2 ms longer.
+[Performance](docs/performance.md) describes the method, and shows how much each ratio varies.`;
 }
 
 /** @returns README.md as it should be, with the figures that docs/performance.md has now. */

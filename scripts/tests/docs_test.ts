@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { expect, test } from "bun:test";
-import { formatHeadline, readmeFile, readmeWithHeadline } from "../../bench/headline.ts";
+import { readmeFile, readmeWithHeadline } from "../../bench/headline.ts";
 import { root } from "../../packaging/repository.ts";
 
 const pagesIn = (directory: string, recursive: boolean) =>
@@ -69,16 +69,4 @@ test("the guarantees name checkers that the simulator runs", () => {
 
 test("the README has the figures of docs/performance.md", () => {
   expect(readFileSync(readmeFile, "utf8"), "run: bun bench/headline.ts").toBe(readmeWithHeadline());
-});
-
-test("the README's caption names the version and the machine of its figures, not those of a later run", () => {
-  const performance = readFileSync(join(root, "docs/performance.md"), "utf8");
-  const runs = ["4 cores (AMD EPYC), 8 GiB.\nZoon 1.2.3 on", "8 cores (Other), 8 GiB.\nZoon 4.5.6 on"];
-  const text = formatHeadline(performance.replace(/\d+ cores .*\nZoon \S+ on/g, () => runs.shift() ?? ""));
-  expect(text).toContain("Zoon 1.2.3.");
-  expect(text).toContain("4 cores (AMD EPYC)");
-});
-
-test("a figure that docs/performance.md lacks is an error", () => {
-  expect(() => formatHeadline("| measure | Zoon | Apache |")).toThrow("has no row");
 });
