@@ -17,6 +17,8 @@ export interface ZkErrorDetails {
   readonly reason?: string;
   /** The error that caused this one. */
   readonly cause?: unknown;
+  /** True for a write that was sent, and whose result is unknown. Default: false. */
+  readonly mayHaveHappened?: boolean;
 }
 
 /** Details that are not public. Commands word their own messages from them, and need not parse `reason`. */
@@ -50,6 +52,11 @@ export class ZkError extends Error {
   readonly path: string | null;
   /** The part of the message that says what went wrong, without operation, path and code. */
   readonly reason: string;
+  /**
+   * True if the request is a write that was sent, and whose result is unknown: the connection or the session
+   * ended before the reply, or the reply cannot be decoded. The write may have been done.
+   */
+  readonly mayHaveHappened: boolean;
 
   constructor(code: number, details: ZkErrorDetails) {
     super(
@@ -60,6 +67,7 @@ export class ZkError extends Error {
     this.op = details.op;
     this.path = details.path;
     this.reason = details.reason ?? explainCode(code, details.op);
+    this.mayHaveHappened = details.mayHaveHappened ?? false;
     innerDetails.set(this, details);
   }
 }
@@ -190,7 +198,10 @@ export class SessionExpiredError extends ZkError {
   override name = "SessionExpiredError";
 }
 
-/** The application closed the client (local code -116). */
+/**
+ * The application closed the client (local code -116). A write that was sent before may still have been done:
+ * see `mayHaveHappened`.
+ */
 export class ClientClosedError extends ZkError {
   override name = "ClientClosedError";
 }
@@ -207,11 +218,10 @@ export class ConnectionLossError extends ZkError {
    * True if a write may have been done. False if the request was not sent, or only reads: then it can be
    * repeated safely.
    */
-  readonly mayHaveHappened: boolean;
+  declare readonly mayHaveHappened: boolean;
 
   constructor(mayHaveHappened: boolean, details: ZkErrorDetails) {
-    super(ErrorCode.connectionLoss, details);
-    this.mayHaveHappened = mayHaveHappened;
+    super(ErrorCode.connectionLoss, { ...details, mayHaveHappened });
   }
 }
 

@@ -79,12 +79,16 @@ export class PendingRequest<T = unknown> {
     } catch (error) {
       if (error instanceof ZkError) return this.#reject?.(error);
       if (!(error instanceof JuteError)) throw error;
-      this.fail(ErrorCode.marshallingError, `the reply cannot be decoded: ${error.message}`, error);
+      this.fail(ErrorCode.marshallingError, {
+        reason: `the reply cannot be decoded: ${error.message}`,
+        cause: error,
+        mayHaveHappened: kind.writes === true,
+      });
     }
   }
 
-  fail(code: number, reason: string, cause?: unknown): void {
-    this.#reject?.(createZkError(code, { op: this.kind.op, path: this.path, reason, cause }));
+  fail(code: number, why: Omit<InnerDetails, "op" | "path">): void {
+    this.#reject?.(createZkError(code, { op: this.kind.op, path: this.path, ...why }));
   }
 
   /** Fails with a `ConnectionLossError`. */

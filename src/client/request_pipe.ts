@@ -261,10 +261,7 @@ export class RequestPipe {
    */
   disconnect(reason: string): void {
     this.#forgetConnection();
-    let sentCount = this.#contacts.unanswered;
-    this.#contacts.clear();
-    for (let request; (request = this.#inFlight.shift()) !== undefined; sentCount--) {
-      const mayHaveHappened = request.kind.writes === true && sentCount > 0;
+    for (const { request, mayHaveHappened } of this.#takeInFlight()) {
       const fate = mayHaveHappened ? "it may or may not have been applied" : "nothing was changed";
       const mayBeTooLarge = request.bytes > limits.frameBytesMax;
       const size = mayBeTooLarge
@@ -300,8 +297,20 @@ export class RequestPipe {
   fail(code: number, reason: string): void {
     this.#forgetConnection();
     this.#waitingBytes = 0;
-    while (this.#inFlight.length > 0) this.#inFlight.shift()!.fail(code, reason);
-    while (this.#waiting.length > 0) this.#waiting.shift()!.request.fail(code, reason);
+    for (const { request, mayHaveHappened } of this.#takeInFlight()) {
+      const fate = mayHaveHappened ? "; the write may or may not have been applied" : "";
+      request.fail(code, { reason: reason + fate, mayHaveHappened });
+    }
+    while (this.#waiting.length > 0) this.#waiting.shift()!.request.fail(code, { reason });
+  }
+
+  /** Removes the requests in flight. Only a write that was handed to the network may have happened. */
+  *#takeInFlight(): Generator<{ readonly request: PendingRequest; readonly mayHaveHappened: boolean }> {
+    let sentCount = this.#contacts.unanswered;
+    this.#contacts.clear();
+    for (let request; (request = this.#inFlight.shift()) !== undefined; sentCount--) {
+      yield { request, mayHaveHappened: request.kind.writes === true && sentCount > 0 };
+    }
   }
 
   #append(request: PendingRequest): void {

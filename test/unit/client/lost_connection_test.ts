@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { ThrottledOpError, WatchOverflowError } from "../../../src/client/errors.ts";
 import { EventStream } from "../../../src/client/watch_stream.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
 import { failure } from "../../kit/failure.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 import { connectFake, reconnect } from "./session.ts";
@@ -31,6 +32,42 @@ test("the requests of an earlier connection do not make an unsent write look sen
   }
   await reconnect(session);
   expect(await Promise.all(writes)).toMatchObject([{ mayHaveHappened: true }, { mayHaveHappened: false }]);
+});
+
+test.each(["stays silent", "closes the connection"])(
+  "if the server %s after close(), only a write that was sent may have happened",
+  async (how) => {
+    const { world, client, connection } = await connectFake();
+    const sent = [client.create("/a"), client.multi().delete("/a").commit(), client.getData("/a")].map(
+      failure,
+    );
+    await world.settle();
+    connection.backlog = 1;
+    const last = failure(client.setData("/a", "sent"));
+    await world.settle();
+    const held = failure(client.setData("/a", "held"));
+    const closed = client.close();
+    await world.settle();
+    if (how === "closes the connection") connection.close();
+    await world.advance(60_000);
+    await closed;
+    const errors = await Promise.all([...sent, last, held]);
+    const unknown = {
+      name: "ClientClosedError",
+      mayHaveHappened: true,
+      reason: "the client was closed; the write may or may not have been applied",
+    };
+    const undone = { name: "ClientClosedError", mayHaveHappened: false, reason: "the client was closed" };
+    expect(errors).toMatchObject([unknown, unknown, undone, unknown, undone]);
+  },
+);
+
+test("a write whose reply cannot be decoded may have happened", async () => {
+  const { world, client, connection } = await connectFake();
+  const write = failure(client.setData("/a", "1"));
+  await world.settle();
+  connection.reply(connection.expect(OpCode.setData));
+  expect(await write).toMatchObject({ name: "MarshallingError", mayHaveHappened: true });
 });
 
 slowTest(
