@@ -8,7 +8,7 @@ import { JuteWriter } from "../jute/writer.ts";
 import { ErrorCode, errorName } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { clientRealm, DigestClient } from "../protocol/sasl/digest_md5.ts";
-import type { LoginExchange } from "../protocol/sasl/mechanism.ts";
+import { adviseOnRefusal, type LoginExchange } from "../protocol/sasl/mechanism.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import { makeBadArgumentsError } from "./errors.ts";
 import type { SaslMechanism, SaslOptions } from "./types.ts";
@@ -78,7 +78,7 @@ export class SaslLogin {
       if (code !== ErrorCode.ok) {
         return this.#host.onLoginRefused(
           `refused the login (${exchange.description}; ${errorName(code)}): ` +
-            "check the user name and password; the server's log says why",
+            `${adviseOnRefusal(exchange)}; the server's log says why`,
         );
       }
       token = reader.buffer()?.slice() ?? null;

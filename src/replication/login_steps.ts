@@ -3,7 +3,7 @@ import type { Clock } from "../base/clock.ts";
 import { limits } from "../base/limits.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import { decodeQuorumAuth, encodeQuorumAuth, QuorumAuthStatus } from "../protocol/sasl/quorum_auth_packet.ts";
-import type { LoginExchange } from "../protocol/sasl/mechanism.ts";
+import { adviseOnRefusal, type LoginExchange } from "../protocol/sasl/mechanism.ts";
 import { Opening } from "./opening.ts";
 
 /** A login packet received from the peer. */
@@ -120,7 +120,7 @@ export class OutgoingLogin extends LoginSteps<LoginEnd> {
 
   protected onPacket({ status, token }: Packet): void {
     if (status === QuorumAuthStatus.error) {
-      return this.fail("refused the login; check the user name and password");
+      return this.fail(`refused the login; ${adviseOnRefusal(this.#mechanism)}`);
     }
     this.continueWith(() => this.#mechanism.next(token), (step) => {
       if (step.kind === "failed") this.fail(step.reason);

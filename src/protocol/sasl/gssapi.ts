@@ -119,9 +119,13 @@ export class GssapiServer {
   }
 }
 
+/** A server refuses a ticket that it cannot decrypt, or that seems too old or too new. */
+const kerberosAdvice = "check that the server's keytab has its current key, and that the clocks agree";
+
 /** The client's side of one login. */
 export class GssapiClient implements LoginExchange {
   readonly description: string;
+  readonly refusalAdvice = kerberosAdvice;
   readonly #context: GssClientContext;
   #stage: "context" | "offer" | "answer" = "context";
 

@@ -162,6 +162,13 @@ describe("by Kerberos", () => {
     }
   };
 
+  test("a refused login points to the keytab, not to a password", async () => {
+    const { server, client } = await begin({ sasl: kerberosLogin(() => Promise.resolve(fakeKerberos())) });
+    const error = failure(client.connected());
+    exchange(server.connection, () => null, -115);
+    expect((await error).message).toContain("AUTHFAILED): check that the server's keytab");
+  });
+
   test("a slow library logs the client in", async () => {
     const hosts: string[] = [];
     const sasl = kerberosLogin((host) => {

@@ -49,7 +49,8 @@ export function makeKerberosMechanism(
       client.first().catch(async (error: Error) => {
         throw new GssError(`${error.message}${await adviseOnHostName(error, service, host)}`);
       });
-    return { description: client.description, first, next: (token) => client.next(token) };
+    const { description, refusalAdvice } = client;
+    return { description, refusalAdvice, first, next: (token) => client.next(token) };
   };
 }
 
