@@ -311,7 +311,8 @@ function refuseName(root: string, relativePath: string, reason: string): CliErro
 
 function copyModeAndOwner(from: string, to: string): void {
   const { mode, uid, gid } = lstatSync(from);
-  chmodSync(to, mode & 0o777);
+  // A share that gives all files one owner and one mode refuses even a change to that same mode.
+  if ((lstatSync(to).mode & 0o777) !== (mode & 0o777)) chmodSync(to, mode & 0o777);
   try {
     chownSync(to, uid, gid);
   } catch {

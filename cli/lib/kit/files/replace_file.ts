@@ -41,8 +41,9 @@ export function writeAtomically(path: string, content: string | Uint8Array, opti
   try {
     const file = openSync(partial, "wx", mode);
     try {
-      // Only the owner may be allowed to change the mode, so that comes first.
-      if (ignoresUmask) fchmodSync(file, mode);
+      // Only the owner may be allowed to change the mode, so that comes first. A share that gives all files
+      // one owner and one mode refuses even a change to that same mode.
+      if (ignoresUmask && (fstatSync(file).mode & 0o777) !== mode) fchmodSync(file, mode);
       if (owner && !giveAway(file, owner, mode) && mustStayReadable) {
         throw new Error(
           `this user cannot keep its owner ${owner.uid}:${owner.gid}; run as root, or as that user in that group`,

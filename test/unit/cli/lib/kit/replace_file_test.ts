@@ -58,3 +58,12 @@ test.skipIf(process.getuid?.() !== 0)("a file that root replaces keeps its owner
   replaceFile(path, "new", 0o600);
   expect(statSync(path)).toMatchObject({ uid: 1234, gid: 5678, mode: 0o100660, size: 3 });
 });
+
+test("a file is replaced on a share that refuses every change of a mode", () => {
+  const path = join(makeTempDir(), "export.json");
+  using _chmod = spyOn(fs, "fchmodSync").mockImplementation(() => {
+    throw new Error("EPERM");
+  });
+  for (const text of ["first", "second"]) replaceFile(path, text, 0o600);
+  expect(readFileSync(path, "utf8")).toBe("second");
+});

@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import * as fs from "node:fs";
 import {
   chmodSync,
   existsSync,
@@ -54,6 +55,15 @@ test("a second export replaces files, keeps their modes, and follows znodes that
     0o755,
     true,
   ]);
+});
+
+test("a second export works on a share that refuses every change of a mode", async () => {
+  const { conf } = makePlaces();
+  using _chmod = spyOn(fs, "chmodSync").mockImplementation(() => {
+    throw new Error("EPERM");
+  });
+  for (const text of ["first", "second"]) await write(conf, { "/a": text });
+  expect((await read(conf))["/a"]).toBe("second");
 });
 
 test("a directory that exists stays one", async () => {
