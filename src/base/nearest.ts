@@ -1,3 +1,6 @@
+/** One or two letters are the start of too many words to suggest one of them. */
+const prefixLengthMin = 3;
+
 /**
  * Finds a suggestion for a mistyped word.
  * @returns The most similar candidate; null if none is similar enough.
@@ -22,22 +25,40 @@ export function findClosestWord(word: string, candidates: Iterable<string>): str
  * stricter than {@link findClosestWord}: `--port` is not `--cert`, and `--max` is not `--mix`.
  */
 export function findMisspeltFlag(word: string, flags: readonly string[]): string | null {
-  const squeeze = (text: string) => text.toLowerCase().replace(/=.*|[-_]/gs, "");
   const sort = (text: string) => [...text].sort().join("");
   const typed = squeeze(word);
   const isMisspelling = (flag: string) => {
     const name = squeeze(flag);
+    // One wrong letter in three makes another word, so the letters may only be swapped: --tsl is --tls.
     if (typed.length <= 3 && name.length <= 3) return sort(typed) === sort(name);
+    // Short words often differ only in their first letter, which people rarely mistype: --date is not --rate.
     if (typed.length < 6 && typed[0] !== name[0]) return false;
+    // Two errors need a word of eight letters on both sides: with fewer, --servers would be --observers.
     return editDistance(typed, name) <= (/[a-z]{8}/i.test(word) && /[a-z]{8}/.test(flag) ? 2 : 1);
   };
   const long = flags.filter((flag) => flag.startsWith("--"));
   return long.find((flag) => squeeze(flag) === typed) ?? long.find(isMisspelling) ??
-    long.find((flag) => typed.length >= 3 && squeeze(flag).startsWith(typed)) ?? null;
+    findFlagsWithPrefix(word, long).at(0) ?? null;
+}
+
+/**
+ * Ignores hyphens and letter case.
+ * @returns The flag that equals the word, or else all flags that begin with the word.
+ */
+export function findFlagsWithPrefix(word: string, flags: readonly string[]): string[] {
+  const typed = squeeze(word);
+  const same = flags.find((flag) => squeeze(flag) === typed);
+  if (same !== undefined) return [same];
+  return typed.length < prefixLengthMin ? [] : flags.filter((flag) => squeeze(flag).startsWith(typed));
+}
+
+/** @returns The letters of a flag's name in lower case: `--data-Dir=x` gives `datadir`. */
+function squeeze(flag: string): string {
+  return flag.toLowerCase().replace(/=.*|[-_]/gs, "");
 }
 
 function findFirstWithPrefix(lower: string, candidates: Iterable<string>): string | null {
-  if (lower.length < 3) return null;
+  if (lower.length < prefixLengthMin) return null;
   for (const candidate of candidates) {
     if (candidate.toLowerCase().startsWith(lower)) return candidate;
   }

@@ -14,6 +14,8 @@ export interface Guess {
   readonly meant: readonly string[];
   /** The flags that people try, with spaces between them. A `*` stands for a value in the same word. */
   readonly tried: string;
+  /** The only commands that the guess applies to, if the flag that is meant has another meaning elsewhere. */
+  readonly only?: readonly string[];
   /**
    * The hint (default: the name of the flag).
    * @param rest The value of the tried flag, and the words after it.
@@ -45,7 +47,11 @@ function adviseShellCommand([first = "COMMAND", ...rest]: readonly string[]): st
   return `Pass the command without a flag and without quotes: zoon shell ${line}`;
 }
 
-const flag = (meant: string, tried: string): Guess => ({ meant: [meant], tried });
+const flag = (meant: string, tried: string, only?: readonly string[]): Guess => ({
+  meant: [meant],
+  tried,
+  only,
+});
 
 /** If a tried flag has several rows, the first counts if it has advice. Else the hint names each flag. */
 export const guesses: readonly Guess[] = [
@@ -53,7 +59,17 @@ export const guesses: readonly Guess[] = [
   flag("--secure-port", "--port"),
 
   // Connecting
-  { meant: ["--server", "zoon"], tried: `${hostFlags} -p --port -s --server`, advise: () => hostAdvice },
+  {
+    meant: ["console"],
+    tried: "-h* -H --address --addr --bind --listen",
+    advise: () => `${hostAdvice}. For the address to listen on, use --host`,
+  },
+  { meant: ["--server"], tried: `${hostFlags} -p --port`, advise: () => hostAdvice },
+  {
+    meant: ["zoon"],
+    tried: `${hostFlags} -p --port -s --server`,
+    advise: () => `${hostAdvice} after the command`,
+  },
   {
     meant: ["<servers_or_path>", "mirror"],
     tried: `${hostFlags} -s --server --servers`,
@@ -68,18 +84,26 @@ export const guesses: readonly Guess[] = [
   // Many commands
   flag("--version", "-v -V"),
   flag("--json", "--format --output-format --write-out"),
-  flag("--set", "-D* --override"),
+  flag("--set", "-D* --override", ["server", "ensemble", "bench"]),
   flag("--dry-run", "-n --check --simulate --noop"),
-  flag("--yes", "-f --force"),
-  flag("--timeout", "--wait --command-timeout --dial-timeout"),
+  flag("--yes", "--force"),
+  flag("--timeout", "--wait", ["lock", "elect", "barrier"]),
+  flag("--timeout", "--command-timeout --dial-timeout", [
+    "status",
+    "top",
+    "health",
+    "doctor",
+    "upgrade-check",
+  ]),
   flag("--try", "--nb --nonblock --nonblocking"),
   flag("--recursive", "-R --recurse"),
   flag("--renew", "--force --renewal"),
   {
-    meant: ["<zoo_cfg>"],
+    meant: ["<zoo_cfg>", "<zoo.cfg>"],
     tried: "-c -f --config --config-file --conf --cfg --zoo-cfg --file",
     advise: adviseArgument("ZOO_CFG"),
   },
+  { meant: ["<file>"], tried: "--file", advise: adviseArgument("FILE") },
   {
     meant: ["lock", "elect", "barrier", "watch", "ensemble"],
     tried: "-c --command --cmd --exec",
@@ -119,7 +143,8 @@ export const guesses: readonly Guess[] = [
   { meant: ["shell"], tried: "--session-timeout", advise: () => "Did you mean --timeout?" },
   flag("--file", "--script"),
   flag("--check", "-n --dry-run"),
-  flag("--keep-going", "--force --continue-on-error"),
+  flag("--keep-going", "--force", ["shell"]),
+  flag("--keep-going", "--continue-on-error"),
   flag("--pipeline", "--pipe"),
 
   // zoon bench
