@@ -4,8 +4,11 @@
  * A short list has a one-shot watch. Once it has fired, the next request reads the list again. Reading a long
  * list again for each change would cost megabytes, so it has a recursive watch, which tells the child that
  * was created or deleted.
+ *
+ * Apache before 3.9 keeps one kind of watch for a path and a session (ZOOKEEPER-4466): a one-shot watch would
+ * end the recursive one. So all watches of the console are set here.
  */
-import { UnimplementedError, type WatchEvent, type ZooKeeper } from "../../mod.ts";
+import { type Stat, UnimplementedError, type WatchEvent, type ZooKeeper } from "../../mod.ts";
 import { findSortedIndex } from "./visible_rows.ts";
 
 /**
@@ -31,6 +34,8 @@ export class ChildLists {
   readonly #onChange: () => void;
   readonly #lists = new Map<string, ChildList>();
   readonly #loading = new Map<string, Promise<readonly string[]>>();
+  /** By path with a recursive watch, also one that is still being set: who waits for that znode to change. */
+  readonly #znodeListeners = new Map<string, Set<() => void>>();
 
   /** @param onChange Called when a list has changed or must be read again. */
   constructor(client: ZooKeeper, onChange: () => void) {
@@ -52,6 +57,17 @@ export class ChildLists {
       this.#loading.set(path, loading);
     }
     return await loading;
+  }
+
+  /**
+   * @param onChange Called once when the znode may have changed.
+   * @returns Null if there is no such znode. @throws {ZkError}
+   */
+  watchZnode(path: string, onChange: () => void): Promise<Stat | null> {
+    const listeners = this.#znodeListeners.get(path);
+    if (listeners === undefined) return this.#client.exists(path, { watch: onChange });
+    listeners.add(onChange);
+    return this.#client.exists(path);
   }
 
   async #load(path: string, wasFollowed: boolean): Promise<readonly string[]> {
@@ -76,10 +92,12 @@ export class ChildLists {
 
   /** @returns False if the server is older than 3.6, and so has no persistent recursive watches. */
   async #addWatch(path: string): Promise<boolean> {
+    if (!this.#znodeListeners.has(path)) this.#znodeListeners.set(path, new Set());
     try {
       await this.#client.addWatch(path, "persistentRecursive", (event) => this.#applyWatchEvent(path, event));
       return true;
     } catch (error) {
+      this.#forgetWatch(path);
       if (error instanceof UnimplementedError) return false;
       throw error;
     }
@@ -91,12 +109,27 @@ export class ChildLists {
     for (const [oldest, { isFollowed }] of this.#lists) {
       if (this.#lists.size <= listsMax) break;
       this.#lists.delete(oldest);
-      if (isFollowed) void this.#client.removeWatches(oldest, "any", { local: true }).catch(() => {});
+      if (!isFollowed) continue;
+      void this.#client.removeWatches(oldest, "any", { local: true }).catch(() => {});
+      this.#forgetWatch(oldest);
     }
     return names;
   }
 
+  /** Call when a path has no recursive watch any more. Its listeners then ask again, and get a one-shot watch. */
+  #forgetWatch(path: string): void {
+    this.#callZnodeListeners(path);
+    this.#znodeListeners.delete(path);
+  }
+
+  #callZnodeListeners(path: string): void {
+    const listeners = this.#znodeListeners.get(path);
+    for (const listener of listeners ?? []) listener();
+    listeners?.clear();
+  }
+
   #applyWatchEvent(path: string, event: WatchEvent): void {
+    if (event.type === "None" || event.path === path) this.#callZnodeListeners(path);
     const list = this.#lists.get(path);
     if (list === undefined) return;
     if (event.type === "NodeDataChanged") return;

@@ -182,9 +182,9 @@ export class ConsoleService {
   async #serveZnode(path: string): Promise<Response> {
     const { session, streams } = this.#options;
     const { hello: { user } } = this.#options;
-    const details = await readDetails(session.getOrOpen().client, path, user, () => {
-      streams.send("znode", () => ({ path }), `znode ${path}`);
-    });
+    const { client, lists } = session.getOrOpen();
+    const watched = lists.watchZnode(path, () => streams.send("znode", () => ({ path }), `znode ${path}`));
+    const details = await readDetails(client, path, user, watched);
     if (details === null) throw new RequestError(404, `Node does not exist: ${path}`);
     return jsonResponse(details);
   }

@@ -1,5 +1,5 @@
 /** Reads everything about one znode. */
-import { type Stat, type WatchListener, ZkError, type ZooKeeper } from "../../mod.ts";
+import { type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { formatPerms } from "../lib/kit/text/acl_text.ts";
 import { kindOf } from "../lib/subtrees/znode_kind.ts";
@@ -19,21 +19,21 @@ export async function readKind(
 
 /**
  * @param user Who has logged in; null if there is no login.
- * @param watch Called once when the znode changes or is deleted.
+ * @param watched The reply to an `exists` of the znode that was sent just now.
  * @returns Null if there is no such znode.
  */
 export async function readDetails(
   client: ZooKeeper,
   path: string,
   user: string | null,
-  watch: WatchListener,
+  watched: Promise<Stat | null>,
 ): Promise<ZnodeDetails | null> {
   const problemOf = async (error: unknown): Promise<{ readonly problem: string }> => {
     if (error instanceof ZkError) return { problem: await describeRefusalForPage(error, user, client) };
     throw error;
   };
   const [stat, content, acl] = await Promise.all([
-    client.exists(path, { watch }),
+    watched,
     client.getData(path).catch(problemOf),
     client.getAcl(path).catch(problemOf),
   ]);

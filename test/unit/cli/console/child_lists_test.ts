@@ -15,7 +15,11 @@ class Parent {
 
   get client(): ZooKeeper {
     return {
-      exists: () => Promise.resolve({ numChildren: this.children.length }),
+      exists: (_path: string, options?: WatchOption) => {
+        // As in Apache before 3.9, a one-shot watch ends the recursive one.
+        if (options?.watch !== undefined) this.#recursive = [];
+        return Promise.resolve({ numChildren: this.children.length });
+      },
       getChildren: (_path: string, options?: WatchOption) => {
         this.reads++;
         if (options?.watch !== undefined) this.#once.push(options.watch);
@@ -36,6 +40,10 @@ class Parent {
   delete(name: string): void {
     this.children.splice(this.children.indexOf(name), 1);
     this.#tell("NodeDeleted", name);
+  }
+
+  setData(): void {
+    for (const listener of this.#recursive) listener(eventOf("NodeDataChanged", "/p"));
   }
 
   /** The connection was lost for a while. */
@@ -84,4 +92,17 @@ test("a long list is read once, and again after a reconnect", async () => {
   parent.reconnect();
   expect(await lists.listChildren("/p")).toContain("missed");
   expect(parent.reads).toBe(2);
+});
+
+test("watching the znode itself does not end the watch of its long list", async () => {
+  const parent = new Parent(1500);
+  const lists = new ChildLists(parent.client, () => {});
+  await lists.listChildren("/p");
+  let changes = 0;
+  await lists.watchZnode("/p", () => changes++);
+  parent.create("new");
+  expect([(await lists.listChildren("/p")).at(-1), changes]).toEqual(["new", 0]);
+  parent.setData();
+  parent.setData();
+  expect(changes).toBe(1);
 });
