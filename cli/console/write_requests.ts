@@ -3,6 +3,7 @@ import { z } from "zod";
 import type { Acl, ZooKeeper } from "../../mod.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
 import { parseAclEntry } from "../lib/kit/text/acl_text.ts";
+import { findLockout } from "../lib/subtrees/acls.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
 import { copySubtree, dropEphemerals, moveSubtree, readSubtree } from "../lib/subtrees/subtree_copy.ts";
@@ -71,7 +72,7 @@ export async function write(
       await client.delete(change.path, change.version);
       return;
     case "setAcl":
-      await client.setAcl(change.path, change.acl.map(readAclEntry), change.version);
+      await client.setAcl(change.path, readAcl(change.acl), change.version);
       return;
     case "deleteAll":
       return await deleteAll(client, change, signal);
@@ -81,6 +82,14 @@ export async function write(
     case "undelete":
       return await undelete(client, await findLogs(), change, signal);
   }
+}
+
+/** @throws {CliError} If an entry is invalid, or the ACL would lock everybody out. */
+function readAcl(entries: readonly string[]): Acl[] {
+  const acl = entries.map(readAclEntry);
+  const lockout = findLockout(acl);
+  if (lockout !== undefined) throw failure(`The ACL ${lockout}. Nothing was changed.`);
+  return acl;
 }
 
 function readAclEntry(text: string): Acl {

@@ -189,6 +189,8 @@ describe("over HTTP", () => {
     const watchers = async () => JSON.stringify((await page.get("watchers?path=/mine")).body);
     await until("the watches", async () => (await watchers()).includes('"parts":["data","children"]'));
     await events.body?.cancel();
+    const lockout = { op: "setAcl", path: "/mine", acl: ["digest:bob:secret:cdrwa"], version: 0 };
+    expect(JSON.stringify((await page.post("write", lockout)).body)).toContain("lets nobody in");
     const acl = ["world:anyone:r", "ip:127.0.0.1:cdrwa"];
     expect((await page.post("write", { op: "setAcl", path: "/mine", acl, version: 1 })).status).toBe(409);
     expect((await page.post("write", { op: "setAcl", path: "/mine", acl, version: 0 })).status).toBe(200);
