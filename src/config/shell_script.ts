@@ -286,9 +286,10 @@ export class ShellScript {
       else if (opening === '"') value.push(...this.#expand(part.slice(1, -1), true));
       else if (opening !== undefined || /^\$[\w@*#?$![-]/.test(part)) {
         value.push(...this.#substitute(part, isQuoted));
-      } else {value.push(
-          this.#makeValuePiece(part.replace(isQuoted ? /^\\(?:\n|(?=["\\$`]))/ : /^\\\n?/, "")),
-        );}
+      } else {
+        const escape = isQuoted ? /^\\(?:\n|(?=["\\$`]))/ : /^\\\n?/;
+        value.push(this.#makeValuePiece(part.replace(escape, "")));
+      }
     }
     return value;
   }
