@@ -13,7 +13,9 @@ import { scriptFlag, sourcesEnvFiles, translateScriptCall } from "./setup/zk_scr
 // Replace the runtime's warning handler, which adds a process id and a debugging hint to each warning.
 process.removeAllListeners("warning");
 process.on("warning", ({ name, message }) => {
-  if (!printedWarnings.has(message)) writeErr(`${name === "ZoonWarning" ? "" : `${name}: `}${message}\n`);
+  // The shell may have printed the client's warning already, followed by advice.
+  if (printedWarnings.values().some((printed) => printed.startsWith(message))) return;
+  writeErr(`${name === "ZoonWarning" ? "" : `${name}: `}${message}\n`);
 });
 
 /** @returns The arguments, prefixed with the equivalent command if zoon was run as a ZooKeeper script. */

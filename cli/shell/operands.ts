@@ -50,6 +50,11 @@ export const dataFlags = {
   file: { short: "f", value: "file", about: "Read the data from this file (- for standard input)" },
 } as const satisfies FlagTable;
 
+/** True for a name of standard input, or of a pipe such as bash's `<(command)`. */
+export function isStreamName(file: string): boolean {
+  return /^(?:-$|\/dev\/(?:stdin|fd\/)|\/proc\/self\/fd\/)/.test(file);
+}
+
 /** @throws {CliError} */
 export function decodeBase64(text: string): Uint8Array {
   const bytes = fromBase64(text);

@@ -26,6 +26,10 @@ export interface CallContext {
   readonly isLine?: boolean;
   /** True if a later line may read the Stat of the result from a variable. */
   readonly withStat?: boolean;
+  /** True if the result is stored in a variable. */
+  readonly hasVariable?: boolean;
+  /** True at the prompt, where a mistake that cannot be undone is refused. */
+  readonly isPrompt?: boolean;
 }
 
 /** A parsed command line. */
@@ -72,9 +76,8 @@ export function parseCall(
     };
   }
   const flags = parseFlagValues(command, given);
-  const place = context.place ?? null;
-  const placed = placeOperands(command, words, operands, flags, place);
-  const checked = placed.map((word, at) => checkOperand(operandAt(command, at)!, word, flags, place));
+  const placed = placeOperands(command, words, operands, flags, context.place ?? null);
+  const checked = placed.map((word, at) => checkOperand(operandAt(command, at)!, word, flags, context));
   const dataWord = checked[command.operands.findIndex(({ kind }) => kind === "data")];
   const isBase64 = flags.base64 === true && dataWord?.isPending === false && flags.file === undefined;
   const data = isBase64 ? decodeBase64(dataWord.text) : dataWord?.data ?? null;
@@ -90,7 +93,7 @@ export function parseCall(
   for (let at = 0; at < placed.length; at++) {
     for (const warning of findOperandWarnings(command, at, placed[at], context)) warnings.push(warning);
   }
-  valueWarnings.push(...findValueWarnings(command, given, call, placed));
+  valueWarnings.push(...findValueWarnings(command, given, call, placed, context));
   return { call, help: false, words, warnings, valueWarnings };
 }
 
@@ -246,6 +249,7 @@ function findValueWarnings(
   given: ReadonlyMap<string, Word | null>,
   call: Call,
   operands: readonly Word[],
+  context: CallContext,
 ): string[] {
   const warnings = operands.map(({ emptyPart, isPending, text }, at) => {
     const { kind, name } = operandAt(command, at)!;
@@ -260,18 +264,26 @@ function findValueWarnings(
   if (spec?.name === "time" && !word.isPending) {
     warnings.push(findTimeWarning(command.name, word.text, spec.check!(word)));
   }
-  warnings.push(findOverriddenFlags(command, call));
+  warnings.push(findOverriddenFlags(command, call, context));
   return warnings.filter((each) => each !== undefined);
 }
 
-function findOverriddenFlags({ overrides, flags }: ShellCommand, call: Call): string | undefined {
+function findOverriddenFlags(
+  { overrides, flags }: ShellCommand,
+  call: Call,
+  { hasVariable }: CallContext,
+): string | undefined {
   if (overrides === undefined) return undefined;
-  const isGiven = (name: string) => name === "json" ? call.json : call.flags[name] === true;
+  const given: Call["flags"] = { ...call.flags, json: call.json, variable: hasVariable };
+  const isGiven = (name: string) => given[name] === true;
   const show = (name: string) => flags[name]?.short === undefined ? `--${name}` : `-${flags[name].short}`;
   const winner = Object.keys(overrides).find(isGiven);
   const ignored = winner === undefined ? [] : overrides[winner]!.filter(isGiven).map(show);
   if (ignored.length === 0) return undefined;
-  return `${ignored.join(" and ")} ${ignored.length === 1 ? "has" : "have"} no effect with ${show(winner!)}`;
+  const cause = winner === "variable"
+    ? "on a variable, which holds the data as it is"
+    : `with ${show(winner!)}`;
+  return `${ignored.join(" and ")} ${ignored.length === 1 ? "has" : "have"} no effect ${cause}`;
 }
 
 /** @returns The definition of the next operand. @param hasFile True if `--file` replaces the data operand. */
@@ -439,11 +451,11 @@ export interface QuotingAdvice {
 }
 
 /** Validates an operand. @returns The operand, made absolute if it is a path. */
-function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], place: string | null): Word {
+function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], context: CallContext): Word {
   if (spec.kind === "place" || spec.kind === "servers") refuseEmptyVariable(word);
-  if (!word.isPending) spec.check?.(word);
+  if (!word.isPending) spec.check?.(word, context.isPrompt);
   if (spec.kind !== "path") return word;
-  const path = resolvePath(word, place, flags.sequential === true);
+  const path = resolvePath(word, context.place ?? null, flags.sequential === true);
   return path === word.text ? word : new Word(path);
 }
 

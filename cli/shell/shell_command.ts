@@ -56,8 +56,8 @@ export interface OperandSpec {
   readonly here?: boolean;
   /** True if the last operand may be given several times. */
   readonly repeats?: boolean;
-  /** @throws {CliError} If the operand is invalid. */
-  readonly check?: (word: Word) => unknown;
+  /** @param isPrompt True if a person has typed the operand. @throws {CliError} If the operand is invalid. */
+  readonly check?: (word: Word, isPrompt?: boolean) => unknown;
   /** @returns A warning if the operand may not do what the user intended; otherwise undefined. */
   readonly warning?: (word: Word) => string | undefined;
 }
@@ -293,9 +293,9 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly inTransaction?: StepSpec<F> | "runs";
   /**
    * By flag: the other flags that have no effect beside it, and so get a warning. Only the first of these
-   * entries whose flag is given counts.
+   * entries whose flag is given counts. `variable` stands for `name =` before the command.
    */
-  readonly overrides?: { readonly [K in keyof F | "json"]?: readonly (keyof F & string)[] };
+  readonly overrides?: { readonly [K in keyof F | "json" | "variable"]?: readonly (keyof F & string)[] };
   /**
    * Finds flags and operands that do not go together, before anything is sent.
    *

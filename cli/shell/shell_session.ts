@@ -138,12 +138,21 @@ export class ShellSession {
     const old = this.#client;
     this.#forget();
     await old?.close();
-    // The passwords are for the servers named on the command line and must not be sent to others.
-    this.#credentials = servers === null ? [...this.#options.auth] : [];
-    this.#sasl = servers === null ? this.#options.sasl : undefined;
+    const { server, auth, sasl, isZkCli } = this.#options;
+    // The passwords are for the servers named on the command line and must not be sent to others. Only
+    // zkCli.sh logs in by SASL wherever it connects, as Apache's does.
+    const logsIn = servers === null && this.#servers === server;
+    this.#credentials = logsIn ? [...auth] : [];
+    this.#sasl = logsIn || isZkCli ? sasl : undefined;
     this.#closed = false;
     this.#loginFailure = undefined;
     if (servers !== null) this.#servers = servers;
+    if (!logsIn && !isZkCli && (auth.length > 0 || sasl !== undefined)) {
+      this.#host.onNotice(
+        "The new session has no login, since connect sends no credentials to servers that it names. " +
+          "To log in, use addauth, or start zoon shell with -s and these servers",
+      );
+    }
     await this.client();
   }
 

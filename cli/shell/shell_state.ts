@@ -14,6 +14,7 @@ import { pause } from "../lib/kit/pause.ts";
 import { interruptedTooLate, Interruption } from "../lib/kit/process/interruption.ts";
 import { Progress } from "../lib/kit/text/progress.ts";
 import { LineHistory } from "./line_history.ts";
+import { isStreamName } from "./operands.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
 import { withRepeatedReads } from "./repeat_reads.ts";
@@ -222,7 +223,16 @@ export class ShellState implements Shell {
   }
 
   protected async withFile(call: Call, file: string): Promise<Call> {
-    return withFileData(call, await this.readInput(file));
+    const bytes = await this.readInput(file);
+    // A command that fails leaves its pipe empty. A correct script may copy an empty znode, so this only warns.
+    if (bytes.length === 0 && isStreamName(file)) {
+      const source = file === "-" ? "Standard input" : file;
+      this.warn(
+        `${source} was empty, so empty data is used for ${call.text(0)}. ` +
+          "If that is not intended, check the command that supplies the data",
+      );
+    }
+    return withFileData(call, bytes);
   }
 
   watcher(path: string): WatchListener {
@@ -355,8 +365,7 @@ export class ShellState implements Shell {
     if (!this.printWatches || event.type === "None") return;
     const { screen, host: { json, output } } = this;
     if (json) this.printLine(JSON.stringify(watchEventToJson(event)));
-    else {output.print(
-        screen === null ? formatWatchEvent(event) : formatTimedWatchEvent(event, new Date(), screen.paint),
-      );}
+    else if (screen === null) output.print(formatWatchEvent(event));
+    else output.print(formatTimedWatchEvent(event, new Date(), screen.paint));
   };
 }

@@ -36,6 +36,50 @@ test("the client does not repeat the warning of a line that was sent ahead", asy
   expect(err).toMatch(/^stdin, line 2: warning: .*lets nobody in.*\n$/);
 });
 
+test.each([
+  ["digest", "digest:bob:secret:cdrwa", []],
+  ["none", "world:anyone:", []],
+  ["zkcli-digest", "digest:bob:secret:cdrwa", ["--as-zkcli"]],
+  ["zkcli-none", "world:anyone:", ["--as-zkcli"]],
+])(
+  "a single command sets an ACL that locks out, warns once, and delete still works: %s",
+  async (name, acl, flags) => {
+    const path = `/locked-${name}`;
+    const shell = (...words: string[]) => runShell([...flags, "-s", fixture.server.address, ...words]);
+    await fixture.zk.create(path);
+    const { code, err } = await shell("setAcl", path, acl);
+    expect(code).toBe(0);
+    expect(err).toMatch(/^.*lets nobody in.*super user.*delete still removes.*\n$/);
+    expect([(await shell("get", path)).code, (await shell("delete", path)).code]).toEqual([1, 0]);
+  },
+);
+
+test.each([
+  ["set -p /piped -f -", "", /^Standard input was empty, so empty data is used for \/piped\. /],
+  ["--strict set -p /piped -f -", "", /^Standard input was empty/],
+  ["create /piped-new -f -", "", /^Standard input was empty/],
+  ["set -p /piped -f -", "x", /^$/],
+  ["set -p /piped -f /dev/null", "", /^$/],
+  ["set -p /piped ", "", /^$/],
+])("%j with the input %j stores it, and warns if a pipe was empty", async (line, input, warning) => {
+  const words = line.split(" ");
+  const { code, err } = await runShell(["-s", fixture.server.address, ...words], { input });
+  const { text } = await fixture.zk.getData(words.find((word) => word.startsWith("/"))!);
+  expect([code, text, err]).toEqual([0, input, expect.stringMatching(warning)]);
+});
+
+test("after connect with servers the session has no login, and says so", async () => {
+  const other = fixture.server.address.replace("127.0.0.1", "localhost");
+  const { out, err } = await run(`connect ${other}\nwhoami\nconnect\nwhoami`, "--auth", "digest:bob:secret");
+  expect(out).not.toContain("bob");
+  expect(err).toMatch(/^(?:The new session has no login.*\n){2}$/);
+  expect(await run("connect\nwhoami", "--auth", "digest:bob:secret")).toMatchObject({
+    out: expect.stringContaining("digest: bob"),
+    err: "",
+  });
+  expect((await run(`connect ${other}`)).err).toBe("");
+});
+
 // The number is also an IPv4 address, so the command gets a network without routes.
 const hasOwnNetwork = Bun.which("unshare") !== null &&
   runProcessSync([...unshare("--net"), "true"]).code === 0;
@@ -239,6 +283,10 @@ describe("as zkCli.sh", () => {
       cfg: { "authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider" },
       properties: { "java.security.auth.login.config": jaas("right") },
     }));
+  });
+
+  test("connect logs in again", async () => {
+    expect((await runAs("right", [], `connect ${address}\nwhoami\n`)).out).toContain("sasl: bob");
   });
 
   test.each([

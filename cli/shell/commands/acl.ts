@@ -6,7 +6,7 @@ import { defineVersionFlag } from "../operands.ts";
 import { formatStat, statToJson } from "../stat_text.ts";
 import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
-import { aclOperand, describeAclFaults } from "./acl_operand.ts";
+import { aclOperand, describeAclFaults, findAclWarnings } from "./acl_operand.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's GetAclCommand */
@@ -61,6 +61,7 @@ export const setAclCommand = defineCommand({
       sentence: `Acl is not valid : ${path}`,
     });
   },
+  findWarnings: (call) => findAclWarnings(call.operands[1]),
   sendsAtOnce: ({ flags }, isPipeline) => !flags.recursive && (isPipeline || flags.version === undefined),
   writes: true,
   async run(call, shell): Promise<Answer> {

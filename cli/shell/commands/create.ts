@@ -17,7 +17,7 @@ import { suggestQuoting } from "../parse_call.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { statToJson } from "../stat_text.ts";
 import type { Word } from "../words.ts";
-import { aclOperand, describeAclFaults } from "./acl_operand.ts";
+import { aclOperand, describeAclFaults, findAclWarnings } from "./acl_operand.ts";
 
 const flags = {
   sequential: { short: "s", about: "Append a sequence number" },
@@ -80,6 +80,7 @@ export const createCommand = defineCommand({
     }
     if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw invalidAclError(call);
   },
+  findWarnings: (call) => findAclWarnings(call.operands[2]),
   sendsAtOnce: ({ flags }, isPipeline) => isPipeline || !flags.parents,
   writes: true,
   async run(call, shell) {

@@ -23,8 +23,13 @@ export const getCommand = defineCommand({
     "double quotes. -b, -x, --raw and --json print it exactly. A znode without data prints null.",
   examples: ["get /a", "get -s -w /a", "get -x /a", "get --raw /tls/cert"],
   keeps: "data",
-  // The JSON includes the Stat.
-  overrides: { json: ["raw", "base64", "hex"], raw: ["stat", "base64", "hex"], hex: ["base64"] },
+  // The JSON and a variable include the Stat.
+  overrides: {
+    json: ["raw", "base64", "hex"],
+    variable: ["base64", "hex"],
+    raw: ["stat", "base64", "hex"],
+    hex: ["base64"],
+  },
   sendsAtOnce: (call) => !setsWatch(call),
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);

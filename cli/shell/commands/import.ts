@@ -6,6 +6,7 @@ import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts
 import { explainRefusal, isReservedPath } from "../../lib/kit/explain_refusal.ts";
 import type { Interruption } from "../../lib/kit/process/interruption.ts";
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { ApplyError, applyPlan, joinTransaction } from "../../lib/subtrees/apply_plan.ts";
 import { explainApply } from "../../lib/subtrees/explain_apply.ts";
@@ -19,7 +20,7 @@ import {
   summarizeSteps,
 } from "../../lib/subtrees/plan_text.ts";
 import type { ZnodeContent } from "../../lib/subtrees/subtree.ts";
-import { ifDifferentFlag } from "../operands.ts";
+import { ifDifferentFlag, isStreamName } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { isDirectoryOperand } from "./export.ts";
 import {
@@ -101,7 +102,7 @@ export const importCommand = defineCommand({
       return;
     }
     const bytes = await shell.peekInput(file);
-    if (bytes !== null) (await loadJson()).subtreeFromJson(decodeText(bytes));
+    if (bytes !== null) await parseExport(file, bytes);
   },
   async run(call, shell): Promise<Answer> {
     const { interruption } = shell;
@@ -137,11 +138,31 @@ export const importCommand = defineCommand({
   },
 });
 
+/** The first bytes of a compressed file in hex, and the command that unpacks it to standard output. */
+const unpackers = [
+  ["1f8b", "gzip -dc"],
+  ["28b52ffd", "zstd -dc"],
+  ["fd377a585a00", "xz -dc"],
+  ["425a68", "bzip2 -dc"],
+  ["504b0304", "unzip -p"],
+] as const;
+
+/** @throws {CliError} If the bytes are not the JSON of an export. */
+async function parseExport(file: string, bytes: Uint8Array): Promise<ZnodeContent[]> {
+  const start = Buffer.from(bytes.subarray(0, 6)).toString("hex");
+  const [, unpack] = unpackers.find(([magic]) => start.startsWith(magic)) ?? [];
+  if (unpack === undefined) return (await loadJson()).subtreeFromJson(decodeText(bytes)).znodes;
+  const [source, name] = isStreamName(file) ? ["The input", "FILE"] : [file, quoteForShell(file)];
+  throw wrongUsage(
+    `${source} is compressed. Unpack it into a pipe, and write - as the file: ` +
+      `${unpack} ${name} | zoon shell … import … -`,
+  );
+}
+
 async function readSource(call: ImportCall, shell: Shell): Promise<Source> {
   const file = call.text(1) || "-";
   if (!isDirectoryOperand(file)) {
-    const { znodes } = (await loadJson()).subtreeFromJson(decodeText(await shell.readInput(file)));
-    return { znodes, isDirectory: false };
+    return { znodes: await parseExport(file, await shell.readInput(file)), isDirectory: false };
   }
   if (call.flags.acls) throw wrongUsage("--acls needs JSON, since a directory has no ACLs");
   const progress = shell.progress();

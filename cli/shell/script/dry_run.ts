@@ -8,6 +8,7 @@ import { readFile } from "node:fs/promises";
 import { dirname, resolve, sep } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
+import { isStreamName } from "../operands.ts";
 import { withFileData } from "../parse_call.ts";
 import type { Answer, Call, DryRun, Kept, RunnerSession, ShellCommand } from "../shell_command.ts";
 import { type ShellHost, ShellState } from "../shell_state.ts";
@@ -72,7 +73,7 @@ export class DryRunShell extends ShellState implements DryRun {
     try {
       // A pipe can be read only once, and so can /dev/stdin.
       const stats = statSync(file);
-      if (/^\/dev\/(?:stdin|fd\/)/.test(file) || !(stats.isFile() || stats.isDirectory())) return null;
+      if (isStreamName(file) || !(stats.isFile() || stats.isDirectory())) return null;
       const bytes = await readFile(file);
       return this.#hasWaited ? null : bytes;
     } catch (error) {

@@ -163,12 +163,13 @@ export class Interpreter implements LineRunner {
   }
 
   #scope(isLine: boolean): Scope {
-    const { commands, place, host } = this.shell;
+    const { commands, place, host, isPrompt } = this.shell;
     return {
       commands,
       place,
       json: host.json,
       isLine,
+      isPrompt,
       isInTransaction: this.isInTransaction,
       names: this.#variables,
       namesWithFields: this.#namesWithFields,

@@ -71,8 +71,9 @@ export function readWords(
     if (openQuote !== null && !endsInComment(command, rest, scope)) {
       throw wrongUsage(`The ${openQuote} is never closed`);
     }
-    const withStat = name !== null && scope.namesWithFields?.has(name) !== false;
-    const context = withStat ? { ...scope, withStat } : scope;
+    const context = name === null
+      ? scope
+      : { ...scope, hasVariable: true, withStat: scope.namesWithFields?.has(name) !== false };
     const { call, help, words, warnings, valueWarnings } = parseCall(command, rest, context);
     if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);

@@ -7,6 +7,7 @@
 import type { ClientState } from "../../../mod.ts";
 import { CliError, failure, isWrongUsage, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
+import { printedWarnings } from "../../lib/kit/output.ts";
 import { ApplyError } from "../../lib/subtrees/apply_plan.ts";
 import { findCommand } from "../find_command.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
@@ -99,7 +100,10 @@ export class ZkCli implements LineRunner {
       ? parseAsZoonCall(command, words)
       : parseApacheCall(command, syntax, words, shell);
     const warnings = command.findWarnings?.(call, words.map((word) => new Word(word))) ?? [];
-    for (const warning of warnings) shell.warn(warning);
+    for (const warning of warnings) {
+      printedWarnings.add(warning);
+      shell.warn(warning);
+    }
     const run = apache?.runOf?.(call) ?? command.run;
     try {
       this.#print(command, call, await shell.run({ ...command, run }, call));

@@ -16,6 +16,7 @@ import { pickCases } from "../../../kit/quick_run.ts";
 
 const directory = makeTempDir();
 writeFileSync(join(directory, "text"), "no JSON");
+writeFileSync(join(directory, "a.json.gz"), Bun.gzipSync("{}"));
 
 async function findingsOf(script: string, given: Record<string, string> = {}): Promise<string[]> {
   const lines = script.replaceAll("DIR", directory).split("\n");
@@ -132,6 +133,7 @@ describe("a warning", () => {
 test.each([
   ["begin\nx = create /b\nrollback\necho $x", "4 mistake: $x has no value"],
   ["begin\ncreate /a -f DIR/missing\ncommit", "2 mistake: Cannot read"],
+  ["import /a DIR/a.json.gz", `1 mistake: ${directory}/a.json.gz is compressed. Unpack it into a pipe`],
   ["set /a <DIR/text", "1 mistake: < stays as it is"],
   ["set /a -f DIR", "1 mistake: Cannot read"],
   ["import /a DIR/text", "1 mistake: This is not JSON"],
@@ -274,6 +276,9 @@ test.each([
   ["get --json --raw -s /a", "--raw has no effect with --json\n"],
   ["get --json -s /a", ""],
   ["get -x -b /a", "-b has no effect with -x\n"],
+  ["x = get -b /a", "-b has no effect on a variable, which holds the data as it is\n"],
+  ["x = get -x /a", "-x has no effect on a variable, which holds the data as it is\n"],
+  ["x = get --raw -s /a", ""],
   ["ls -s -R /a", "-s has no effect with -R\n"],
   ["ls --json -1 /a", "-1 has no effect with --json\n"],
   ["ls -1 -s /a", ""],
@@ -284,6 +289,42 @@ test.each([
   await client.create("/a");
   const { run, seen } = shellOn(client);
   expect([await run(line), seen.err]).toEqual([0, warning]);
+});
+
+describe.each([
+  "digest:bob:secret:cdrwa",
+  "digest:bob:x:cdrwa",
+  "world:anyone:r,digest:bob:secret:cdrwa",
+  "x509:bob:cdrwa",
+  "world:anyone:",
+])("the ACL %s, which locks everybody out,", (acl) => {
+  const lines = [`setAcl /a ${acl}`, `setAcl -R /a ${acl}`, `create /a/b x ${acl}`];
+
+  test.each(lines)("is refused at the prompt: %s", async (line) => {
+    const tree = new FakeTree().add("/a");
+    const { run, seen } = shellOn(fakeZooKeeper(tree), { source: "prompt" });
+    expect([await run(line), tree.requests]).toEqual([2, []]);
+    expect(seen.err).toMatch(/^.*lets nobody in.*\nNothing was written, since only the super user .*\n$/);
+    expect(seen.err).not.toContain("secret");
+  });
+
+  test.each(lines)("gets a warning with the way back in a script: %s", async (line) => {
+    expect(await findingsOf(line)).toEqual([
+      expect.stringMatching(/^1 warning: .*lets nobody in.*super user.*delete still removes/),
+    ]);
+  });
+});
+
+test.each([
+  ["world:anyone:r", /^$/],
+  ["world:anyone:,ip:127.0.0.1:cdrwa", /^$/],
+  ["world:anyone:cdrwa,digest:bob:secret:r", /^An ACL entry lets nobody in: [^.]*\n$/],
+])("the prompt sets the ACL %s, which is intended or can be corrected", async (acl, warning) => {
+  const client = await new MemoryServer().connect();
+  await client.create("/a");
+  const { run, seen } = shellOn(client, { source: "prompt" });
+  expect([await run(`setAcl /a ${acl}`), (await client.exists("/a"))?.aversion]).toEqual([0, 1]);
+  expect(seen.err).toMatch(warning);
 });
 
 test.each(["cp /a", "mv /a"])("%s without the target's parent works after its advice", async (start) => {
