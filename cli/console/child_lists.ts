@@ -116,7 +116,7 @@ export class ChildLists {
     return names;
   }
 
-  /** Call when a path has no recursive watch any more. Its listeners then ask again, and get a one-shot watch. */
+  /** Call when a recursive watch has ended. Its listeners then ask again, and get a one-shot watch. */
   #forgetWatch(path: string): void {
     this.#callZnodeListeners(path);
     this.#znodeListeners.delete(path);

@@ -224,7 +224,7 @@ export class ShellState implements Shell {
 
   protected async withFile(call: Call, file: string): Promise<Call> {
     const bytes = await this.readInput(file);
-    // A command that fails leaves its pipe empty. A correct script may copy an empty znode, so this only warns.
+    // A command that fails leaves its pipe empty. This only warns, since a script may copy an empty znode.
     if (bytes.length === 0 && isStreamName(file)) {
       const source = file === "-" ? "Standard input" : file;
       this.warn(

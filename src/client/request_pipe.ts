@@ -298,7 +298,9 @@ export class RequestPipe {
     this.#forgetConnection();
     this.#waitingBytes = 0;
     for (const { request, mayHaveHappened } of this.#takeInFlight()) {
-      const fate = mayHaveHappened ? "; the write may or may not have been applied" : "";
+      // Refused credentials mostly come before the write, and their message is about the credentials.
+      const isTold = mayHaveHappened && code !== ErrorCode.authFailed;
+      const fate = isTold ? "; the write may or may not have been applied" : "";
       request.fail(code, { reason: reason + fate, mayHaveHappened });
     }
     while (this.#waiting.length > 0) this.#waiting.shift()!.request.fail(code, { reason });

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { ThrottledOpError, WatchOverflowError } from "../../../src/client/errors.ts";
 import { EventStream } from "../../../src/client/watch_stream.ts";
+import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { failure } from "../../kit/failure.ts";
 import { slowTest } from "../../kit/quick_run.ts";
@@ -61,6 +62,16 @@ test.each(["stays silent", "closes the connection"])(
     expect(errors).toMatchObject([unknown, unknown, undone, unknown, undone]);
   },
 );
+
+test("a write that was sent before refused credentials may have happened", async () => {
+  const { world, client, connection } = await connectFake();
+  const errors = Promise.all([failure(client.setData("/a", "1")), failure(client.addAuth("foo", "x"))]);
+  await world.settle();
+  connection.expect(OpCode.setData);
+  connection.reply(connection.expect(OpCode.auth), { code: ErrorCode.authFailed });
+  const [write, login] = await errors;
+  expect(write).toMatchObject({ name: "AuthFailedError", mayHaveHappened: true, reason: login.reason });
+});
 
 test("a write whose reply cannot be decoded may have happened", async () => {
   const { world, client, connection } = await connectFake();
