@@ -69,8 +69,9 @@ test("a write that was sent before refused credentials may have happened", async
   await world.settle();
   connection.expect(OpCode.setData);
   connection.reply(connection.expect(OpCode.auth), { code: ErrorCode.authFailed });
-  const [write, login] = await errors;
-  expect(write).toMatchObject({ name: "AuthFailedError", mayHaveHappened: true, reason: login.reason });
+  const [write] = await errors;
+  expect(write).toMatchObject({ name: "AuthFailedError", mayHaveHappened: true });
+  expect(write.message).not.toContain("may or may not");
 });
 
 test("a write whose reply cannot be decoded may have happened", async () => {
