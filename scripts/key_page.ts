@@ -16,7 +16,7 @@ const head = `<!-- deno-fmt-ignore-file -->
 <!-- Made by scripts/key_page.ts -->
 # All keys of zoo.cfg
 
-Each key may also be given as \`--set KEY=VALUE\`, or as the [JVM flag](server.md#flags) \`-Dzookeeper.KEY=VALUE\`. For a key marked †, the flag is
+Each key may also be given as \`--set KEY=VALUE\`, or as the [JVM flag](server.md#jvm-flags) \`-Dzookeeper.KEY=VALUE\`. For a key marked †, the flag is
 \`-DKEY=VALUE\`, and Apache ignores the key in \`zoo.cfg\`.
 
 These keys have a number in their name:
