@@ -7,6 +7,7 @@
  * - No test has a short time limit of its own: test/kit/preload.ts sets the limits.
  * - No path is cut out of a file URL.
  * - Outside the tests, no template has a line break inside a placeholder.
+ * - No block of several lines begins on the line of its brace, as the formatter can leave it after `else`.
  * - Comments keep to the formatter's line width. The formatter does not wrap them.
  */
 import { join, relative } from "node:path";
@@ -165,6 +166,19 @@ const plugin = {
               );
               if (placeholder.includes("\n")) context.report({ node, message });
             });
+          },
+        };
+      },
+    },
+    "no-mangled-block": {
+      create(context: Context) {
+        if (!mentions(context, /else \{\S/)) return {};
+        const message = "the formatter has mangled this block: give each branch of the `if` its braces";
+        return {
+          "IfStatement > BlockStatement"(node: Node) {
+            if (/^\{\S.*\n/.test(context.sourceCode.text.slice(...node.range))) {
+              context.report({ node, message });
+            }
           },
         };
       },

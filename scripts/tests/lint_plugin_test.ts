@@ -151,3 +151,8 @@ slowTest("the linter finds a string that is cut inside a placeholder, but in tes
   expect(await findings("no-cut-template", lines, ["cli", "test", "scripts/tests"]))
     .toEqual(["cli:2", "cli:4", "cli:7"]);
 });
+
+slowTest("the linter finds a block that the formatter has mangled", async () => {
+  const lines = ["if (a) f();", "else {g(", "  b,", ");}", "if (a) f();", "else {", "  g(b);", "}"];
+  expect(await findings("no-mangled-block", lines, ["cli"])).toEqual(["cli:2"]);
+});
