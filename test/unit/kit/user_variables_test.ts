@@ -10,12 +10,14 @@ test("a bare bun test passes none of the user's variables to a test, and keeps t
   const listed = listZoonVariables().map((name) => name.replace("…", "X"));
   expect(listed).toEqual(expect.arrayContaining(["ZOON_AUTH", "SERVER_JVMFLAGS", "TERM", "ZOOKEEPER_X"]));
   const names = [...listed, "FORCE_COLOR", "NODE_ENV", "LC_ALL", "LANG", "ftp_proxy"];
-  const file = join(makeTempDir(), "a_test.ts");
+  // Bun takes some of the values for directories, and writes there.
+  const value = makeTempDir();
+  const file = join(value, "a_test.ts");
   writeFileSync(
     file,
-    'console.log(Object.keys(process.env).filter((n) => process.env[n] === "wrong").join());',
+    "console.log(Object.keys(Bun.env).filter((n) => Bun.env[n] === import.meta.dir).join());",
   );
-  const env = Object.fromEntries(names.map((name) => [name, "wrong"]));
+  const env = Object.fromEntries(names.map((name) => [name, value]));
   const { out } = await runProcess([process.execPath, "test", file], { cwd: root, env });
   expect(out).toEndWith("\nftp_proxy\n");
 });
