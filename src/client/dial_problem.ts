@@ -49,7 +49,7 @@ export function explainEarlyClose(error: Error | null, usesTls: boolean): string
 }
 
 /** Each runtime spells the alert in its own way, in the message or only in the code. */
-function isCertificateAlert(error: Error): boolean {
+export function isCertificateAlert(error: Error): boolean {
   return /alert[ _:]+(?:bad.?certificate|certificate|unknown.?ca|handshake)/i.test(
     `${getErrorCode(error)} ${error.message}`,
   );

@@ -1,6 +1,7 @@
 /** Finds the addresses of the server installed on this machine, for commands that send four-letter words. */
 import { getClientTls, useServerTlsStores } from "../kit/connect/client_tls.ts";
 import { type InstalledAddresses, readInstalledAddresses } from "../kit/connect/installed_addresses.ts";
+import { readConnectionString } from "../kit/connect/server_addresses.ts";
 import { chooseServers } from "../kit/connect/target.ts";
 import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
 import { wrongUsage } from "../kit/errors.ts";
@@ -8,28 +9,29 @@ import { readNamedFile } from "../kit/files/read_named_file.ts";
 
 /** @returns The servers that `status`, `top` and `doctor` ask by default. */
 export async function chooseDefaultServers(): Promise<string> {
-  const findUsualServers = async () => (await locateInstalledServer())?.all ?? "127.0.0.1:2181";
+  const findUsualServers = async () => (await locateInstalledServers())?.all ?? "127.0.0.1:2181";
   return await chooseServers(undefined, { isVerbose: true, findUsualServers });
 }
 
 /**
- * Finds the addresses of the installed server. If it speaks only TLS and no flag names certificates, this
- * process connects with the server's own from now on, as `zkServer.sh status` does.
+ * Finds the addresses of the installed server and of the other members. If they speak only TLS and no flag
+ * names certificates, this process connects with the server's own from now on.
  */
-export async function locateInstalledServer(
+export async function locateInstalledServers(
   zooCfg = findInstalledZooCfg(),
 ): Promise<InstalledAddresses | undefined> {
   if (zooCfg === undefined) return undefined;
   const hasFlags = getClientTls() !== undefined;
   const addresses = readInstalledAddresses(zooCfg, hasFlags);
   if (addresses?.isSecure !== true || hasFlags) return addresses;
-  // Loaded late, since a health probe runs often, and seldom needs the whole configuration.
+  // Loaded late, since most calls do not need the whole configuration.
   const { loadServerConfig } = await import("../../../src/config/zoo_cfg.ts");
   const { collectConfigSources } = await import("./config_sources.ts");
   try {
     const { tls } =
       loadServerConfig(collectConfigSources(zooCfg, { logLevel: "info", logFormat: "text" })).config;
-    if (tls !== undefined) useServerTlsStores(tls, { isAlone: addresses.own === addresses.all });
+    const ownHost = addresses.own && readConnectionString(addresses.own).servers[0].host;
+    if (tls !== undefined) useServerTlsStores(tls, ownHost);
   } catch {
     // Not every user may read the server's key. The command then says that the port speaks TLS, and names the
     // flags.
@@ -38,21 +40,22 @@ export async function locateInstalledServer(
 }
 
 /**
- * As {@link locateInstalledServer}, for a zoo.cfg on the command line.
+ * Finds servers by a zoo.cfg on the command line.
  *
  * @param server The value of `-s`.
  * @throws {CliError} If the file cannot be read or has no client port, or `-s` is given, too.
  */
-export async function locateServerByZooCfg(
+export async function locateByZooCfg<Found>(
   zooCfg: string,
   server: string | undefined,
-): Promise<InstalledAddresses> {
+  locate: (zooCfg: string) => Promise<Found | undefined>,
+): Promise<Found> {
   if (server !== undefined) throw wrongUsage(`${zooCfg} and -s both name the servers: give only one of them`);
   if (/(^|:)\d+$/.test(zooCfg)) {
     throw wrongUsage(`${zooCfg} is not a zoo.cfg. To name servers, write -s ${zooCfg}`);
   }
   readNamedFile(zooCfg);
-  const addresses = await locateInstalledServer(zooCfg);
-  if (addresses === undefined) throw wrongUsage(`${zooCfg} has no client port: name the server with -s`);
-  return addresses;
+  const found = await locate(zooCfg);
+  if (found === undefined) throw wrongUsage(`${zooCfg} has no client port: name the server with -s`);
+  return found;
 }

@@ -1,14 +1,19 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
 import { srvScheme } from "../../../src/client/connection_string.ts";
 import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
-import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
 import { explainSickness, findServerProblem, stateOf } from "../../lib/servers/server_status.ts";
 import { findNamedServers } from "../../lib/kit/connect/target.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { locateInstalledServer, locateServerByZooCfg } from "../../lib/server_files/installed_server.ts";
+import { findInstalledZooCfg } from "../../lib/kit/files/installed_config.ts";
+import { locateByZooCfg } from "../../lib/server_files/installed_server.ts";
+import { locateOwnServer, type OwnServer } from "../../lib/server_files/own_server.ts";
+
+const certificateRemedy = "--ready needs an answer, and so a client certificate that this server accepts. " +
+  "Name one in zoo.cfg by ssl.client.keyStore.location";
 
 /**
  * Asks one server for its state and prints it in one line.
@@ -21,16 +26,22 @@ export async function runHealth(
   mustServe: boolean,
   timeoutMs: number,
 ): Promise<ExitCode> {
-  const address = zooCfg === undefined
-    ? server ?? await chooseDefaultServer()
-    : (await locateServerByZooCfg(zooCfg, server)).own;
+  const { address, ask } = zooCfg === undefined
+    ? await chooseServer(server)
+    : await locateByZooCfg(zooCfg, server, locateOwnServer);
   if (address === undefined) {
     throw wrongUsage(
       `the dataDir of ${zooCfg} has no readable myid that matches one of its servers: name the server with -s`,
     );
   }
   const resolved = await resolveAddress(address);
-  const status = await readStatus(resolved, timeoutMs);
+  const status = await readStatus(resolved, timeoutMs, ask);
+  // A restart would not make the server accept the certificate from its own zoo.cfg.
+  if (ask !== undefined && status.refusesClient) {
+    if (mustServe) throw failure(`${status.server} ${status.problem}. ${certificateRemedy}`);
+    writeOut("answers, but does not accept the certificate of this check\n");
+    return ExitCode.done;
+  }
   const { report, sickness } = status;
   const advice = sickness && showText(explainSickness(sickness));
   if (mustServe && hasFallenBehind(sickness)) {
@@ -48,10 +59,13 @@ export async function runHealth(
 }
 
 /** Uses `ZOON_SERVER` only if it names one server: in a container it may list a whole ensemble. */
-async function chooseDefaultServer(): Promise<string> {
+async function chooseServer(server: string | undefined): Promise<OwnServer> {
+  if (server !== undefined) return { address: server };
   const named = findNamedServers()?.servers;
-  if (named !== undefined && !named.includes(",") && !named.startsWith(srvScheme)) return named;
-  return (await locateInstalledServer())?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
+  if (named !== undefined && !named.includes(",") && !named.startsWith(srvScheme)) return { address: named };
+  const zooCfg = findInstalledZooCfg();
+  const own = zooCfg === undefined ? undefined : await locateOwnServer(zooCfg);
+  return own?.address === undefined ? { address: process.env.ZOO_PORT_NUMBER || "2181" } : own;
 }
 
 /**

@@ -2,7 +2,11 @@ import { findNamedServers } from "../../lib/kit/connect/target.ts";
 import type { ExitCode } from "../../lib/kit/errors.ts";
 import { adviseOnStartingServer } from "../../lib/kit/files/installed_config.ts";
 import { writeErr } from "../../lib/kit/output.ts";
-import { chooseDefaultServers, locateServerByZooCfg } from "../../lib/server_files/installed_server.ts";
+import {
+  chooseDefaultServers,
+  locateByZooCfg,
+  locateInstalledServers,
+} from "../../lib/server_files/installed_server.ts";
 import { printAnswer } from "../../lib/servers/servers_answer.ts";
 import { askStatus } from "../../lib/servers/status_answer.ts";
 
@@ -15,7 +19,9 @@ export interface StatusFlags {
 
 /** Asks the servers and prints a table. @throws {CliError} The connection string is not valid. */
 export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags): Promise<ExitCode> {
-  const listed = zooCfg === undefined ? undefined : await locateServerByZooCfg(zooCfg, server);
+  const listed = zooCfg === undefined
+    ? undefined
+    : await locateByZooCfg(zooCfg, server, locateInstalledServers);
   const answer = await askStatus(
     listed?.all ?? server ?? await chooseDefaultServers(),
     timeout,

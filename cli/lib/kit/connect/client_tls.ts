@@ -3,11 +3,12 @@
  * lists.
  */
 import { isIP } from "node:net";
+import type { PeerCertificate } from "node:tls";
 import type { TlsOptions } from "../../../../mod.ts";
 import { decodePasswordFile } from "../../../../src/base/text.ts";
 import { findIgnoredFlagTopic } from "../../../../src/config/java_topics.ts";
 import type { StoreFile, TlsConfig } from "../../../../src/config/tls_config.ts";
-import { listDnsNames, Usage } from "../../../../src/io/tls/certificate_names.ts";
+import { Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
 import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
 import { describeTlsError } from "../../../../src/tls/library_error.ts";
@@ -43,19 +44,22 @@ export function forgetClientTls(): void {
 /**
  * Makes this process connect with the stores of a server of this machine.
  *
- * @param options.isAlone True if only that server is asked. Its address then need not be in its certificate.
+ * @param ownHost The host at which that server is asked. It need not be in the server's certificate.
  * @throws {CliError} If a file cannot be read.
  */
-export function useServerTlsStores(config: TlsConfig, { isAlone }: { isAlone: boolean }): void {
+export function useServerTlsStores(config: TlsConfig, ownHost: string | undefined): void {
   const { keyStore, trustStore } = config.dialStores ?? config;
   const own = readClientKey(keyStore);
   const { cert } = readServerKey(config.keyStore.path, readStorePassword(config.keyStore));
   const trusted = trustStore === undefined
     ? []
     : readStoreFile(trustStore.path, readStorePassword(trustStore)).trusted;
-  const [name] = listDnsNames(new (process.getBuiltinModule("node:crypto").X509Certificate)(cert));
-  const serverName = isAlone ? name?.replace("*", "any") : undefined;
-  known = { options: { ...own, ca: [...trusted, cert], serverName } };
+  const checkServerIdentity = (host: string, certificate: PeerCertificate) =>
+    host === ownHost
+      ? undefined
+      : process.getBuiltinModule("node:tls").checkServerIdentity(host, certificate);
+  const options = { ...own, ca: [...trusted, cert], checkServerIdentity };
+  known = { options };
 }
 
 /** Reads the client's key and certificate from a key store that zoo.cfg names. @throws {CliError} */

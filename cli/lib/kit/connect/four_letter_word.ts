@@ -1,7 +1,7 @@
 /** Sends four-letter words to servers, Apache's and ours. */
 import { connect, isIP } from "node:net";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
-import { describeDialError, doesNotAnswer } from "../../../../src/client/dial_problem.ts";
+import { describeDialError, doesNotAnswer, isCertificateAlert } from "../../../../src/client/dial_problem.ts";
 import { isRefused, isReset, isTlsRefusal } from "./dial_errors.ts";
 import { connectSecurely, makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { explainTimeout, isImplausibleTimeout } from "../text/timeouts.ts";
@@ -21,6 +21,8 @@ export type WordAnswer =
     readonly isTlsRefusal?: boolean;
     /** True if the server ended the connection without an answer. */
     readonly isDropped?: boolean;
+    /** True if the server took part in the TLS handshake, and then refused this client. So it runs. */
+    readonly refusesClient?: boolean;
   };
 
 /**
@@ -52,14 +54,12 @@ export function sendFourLetterWord(
   tls = getClientTls() ?? null,
 ): Promise<WordAnswer> {
   return new Promise((done) => {
-    let connected = false;
+    /** True once the server has done its part of a TLS handshake. */
+    let hasKeys = false;
     let step: Step = isIP(host) === 0 ? "lookup" : "connect";
     let bytes = 0;
     const chunks: Uint8Array[] = [];
-    const ask = () => {
-      connected = true;
-      socket.write(word);
-    };
+    const ask = () => void socket.write(word);
     const socket = tls === null
       ? connect(makeDialOptions(host, port), ask)
       : connectSecurely(host, port, tls, ask);
@@ -72,18 +72,22 @@ export function sendFourLetterWord(
     const timer = setTimeout(() => fail(describeSilence(step, timeoutMs)), timeoutMs);
     socket.once("lookup", () => step = "connect");
     socket.once("connect", () => step = "answer");
+    // With TLS 1.2, a server's reset may come before the event "secureConnect".
+    socket.once("keylog", () => hasKeys = true);
     socket.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
       if (bytes > answerBytesMax) fail("keeps sending data; is this a ZooKeeper server's client port?");
       else chunks.push(chunk);
     });
     socket.on("error", (error: NodeJS.ErrnoException) => {
+      const isDroppedAfterHandshake = hasKeys && isReset(error);
       settle({
         kind: "problem",
-        problem: connected && tls !== null && isReset(error) ? dropsAfterHandshake : describeDialError(error),
+        problem: isDroppedAfterHandshake ? dropsAfterHandshake : describeDialError(error),
         nothingListens: isRefused(error) || error.code === "ENOTFOUND",
         isTlsRefusal: isTlsRefusal(error),
         isDropped: isReset(error),
+        refusesClient: isDroppedAfterHandshake || isCertificateAlert(error),
       });
     });
     socket.on("close", () => settle({ kind: "text", text: Buffer.concat(chunks).toString("utf8") }));

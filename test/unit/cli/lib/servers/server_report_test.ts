@@ -136,6 +136,7 @@ describe("sendFourLetterWord()", () => {
       nothingListens: true,
       isTlsRefusal: false,
       isDropped: false,
+      refusesClient: false,
     });
   });
 

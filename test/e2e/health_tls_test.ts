@@ -1,0 +1,119 @@
+/** `zoon health` at a server that has only a TLS port, with certificates as a company issues them. */
+import { expect, test } from "bun:test";
+import { copyFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { freePort } from "../../src/local_ensemble/free_port.ts";
+import { formatZooCfg, startServer } from "../kit/server.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { locateStore } from "../kit/tls_stores.ts";
+import { runZoon } from "../kit/zoon.ts";
+
+const refused = "answers, but does not accept the certificate of this check\n";
+const patient = ["--timeout", "60s"];
+
+/** Starts the one member of an ensemble. Its certificate names only the service, and no address. */
+async function startSecureServer(
+  host: string,
+  change: (home: string) => Record<string, string> = () => ({}),
+) {
+  const home = makeTempDir();
+  await runZoon(["certificates", join(home, "clients"), "localhost"], { mustSucceed: true });
+  const port = await freePort();
+  const cfg = {
+    dataDir: home,
+    initLimit: "10",
+    syncLimit: "5",
+    standaloneEnabled: "false",
+    quorumListenOnAllIPs: "true",
+    "server.1": `${host}:${await freePort()}:${await freePort()}`,
+    secureClientPort: `${port}`,
+    "ssl.keyStore.location": locateStore("service.pem"),
+    "ssl.trustStore.location": locateStore("service.pem"),
+    ...change(home),
+  };
+  const zooCfg = join(home, "zoo.cfg");
+  writeFileSync(zooCfg, formatZooCfg(cfg));
+  writeFileSync(join(home, "myid"), "1\n");
+  const server = await startServer({ words: [zooCfg] });
+  const run = (...words: string[]) => runZoon(words, { env: { ZOO_CONF_DIR: home } });
+  return { server, home, port, cfg, zooCfg, run };
+}
+
+const otherAuthority = (home: string) => ({ "ssl.trustStore.location": join(home, "clients/ca.pem") });
+
+test.each(["localhost", "0.0.0.0", "[::]", "no-such-host.invalid"])(
+  "a server that lists itself as %s is healthy and ready, whatever its certificate names",
+  async (host) => {
+    const { run, zooCfg, home } = await startSecureServer(host);
+    for (const words of [[], ["--ready"], ["--ready", zooCfg]]) {
+      expect(await run("health", ...words, ...patient)).toEqual({ code: 0, out: "leader\n", err: "" });
+    }
+    expect(await run("backup", "save", "--require-serving", zooCfg, join(home, "backup.gz")))
+      .toMatchObject({ code: 0 });
+  },
+);
+
+test.each<[string, (home: string) => Record<string, string>]>([
+  ["clients have another authority", otherAuthority],
+  ["clients have another authority, with TLS 1.2", (home) => ({
+    ...otherAuthority(home),
+    "ssl.enabledProtocols": "TLSv1.2",
+  })],
+  ["the certificate is for servers only", (home) => ({
+    ...otherAuthority(home),
+    "ssl.keyStore.location": locateStore("for_servers.pem"),
+  })],
+])("if %s, a server is healthy, and --ready says what it needs", async (_, change) => {
+  const { run, cfg, zooCfg, home } = await startSecureServer("localhost", change);
+  expect(await run("health", ...patient)).toEqual({ code: 0, out: refused, err: "" });
+  expect(await run("health", "--ready", ...patient)).toEqual({
+    code: 1,
+    out: "",
+    err: expect.stringContaining("Name one in zoo.cfg by ssl.client.keyStore.location"),
+  });
+  const client = join(home, "clients/client.pem");
+  writeFileSync(zooCfg, formatZooCfg({ ...cfg, "ssl.client.keyStore.location": client }));
+  expect(await run("health", "--ready", ...patient)).toEqual({ code: 0, out: "leader\n", err: "" });
+});
+
+test("a server is healthy if the check cannot read its key", async () => {
+  const key = makeTempPath();
+  copyFileSync(locateStore("service.pem"), key);
+  const { run } = await startSecureServer("localhost", () => ({ "ssl.keyStore.location": key }));
+  rmSync(key);
+  const err = expect.stringContaining("the server is asked without a certificate");
+  expect(await run("health", ...patient)).toEqual({ code: 0, out: refused, err });
+  expect(await run("health", "--ready", ...patient)).toEqual({ code: 1, out: "", err });
+});
+
+test.skipIf(process.platform === "win32")("a frozen or dead server is unhealthy", async () => {
+  const { run, server } = await startSecureServer("localhost", otherAuthority);
+  server.signal("SIGSTOP");
+  expect(await run("health")).toEqual({ code: 1, out: "", err: expect.stringContaining("frozen") });
+  await server.kill();
+  expect(await run("health")).toEqual({ code: 1, out: "", err: expect.stringContaining("nothing listens") });
+});
+
+test("with -s or a TLS flag, both certificates must be accepted", async () => {
+  const { run, home, port } = await startSecureServer("localhost", (home) => ({
+    ...otherAuthority(home),
+    "ssl.keyStore.location": locateStore("plain.pem"),
+  }));
+  const client = ["--cert", join(home, "clients/client.pem")];
+  const trust = ["--ca", locateStore("ca.pem")];
+  expect(await run("health", ...trust, ...client, ...patient)).toMatchObject({ code: 0, out: "leader\n" });
+  for (
+    const [words, problem] of [
+      [["-s", `localhost:${port}`], "speaks TLS at this port"],
+      [trust, "this client's certificate"],
+      [client, "not trusted"],
+    ] as const
+  ) {
+    expect(await run("health", ...words, ...patient))
+      .toEqual({ code: 1, out: "", err: expect.stringContaining(problem) });
+  }
+  const named = await startSecureServer("localhost");
+  const flags = ["--ca", locateStore("service.pem"), "--cert", locateStore("service.pem")];
+  expect(await named.run("health", ...flags, ...patient))
+    .toEqual({ code: 1, out: "", err: expect.stringContaining("service.example") });
+});
