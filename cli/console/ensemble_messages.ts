@@ -31,17 +31,11 @@ export interface ServerView {
   readonly watches: number | null;
   /** Bytes of paths and data in memory. */
   readonly dataBytes: number | null;
-  readonly disk: DiskView | null;
+  readonly diskBytes: number | null;
   readonly uptimeMs: number | null;
   readonly version: string | null;
   /** Samples that the page does not have yet. */
   readonly samples: readonly Sample[];
-}
-
-/** Sizes on disk in bytes. */
-export interface DiskView {
-  readonly snapshots: number;
-  readonly log: number;
 }
 
 /** A server's state and metrics at one point in time. */

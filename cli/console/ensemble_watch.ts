@@ -245,7 +245,7 @@ export class EnsembleWatch {
       znodes: report.znodes,
       watches: number("watch_count"),
       dataBytes: number("approximate_data_size"),
-      disk: dirs?.disk ?? server.view.disk,
+      diskBytes: dirs?.diskBytes ?? server.view.diskBytes,
       uptimeMs: number("uptime"),
       version: report.version,
     }, {
@@ -310,7 +310,7 @@ const nothingKnown: ServerView = {
   znodes: null,
   watches: null,
   dataBytes: null,
-  disk: null,
+  diskBytes: null,
   uptimeMs: null,
   version: null,
   samples: [],

@@ -1,9 +1,12 @@
 /** `zoon top` on a terminal and without one. */
 import { expect, test } from "bun:test";
-import { zoonBinary } from "../kit/zoon.ts";
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { startServer } from "../kit/server.ts";
 import { TerminalRun } from "../kit/terminal.ts";
-import { startZoon } from "../kit/zoon.ts";
+import { makeTempDir } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
+import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 
 test("top shows a live screen of 80 columns until q or Ctrl-C, and one object per interval with --json", async () => {
   const server = await startServer({ cfg: null, flags: ["--four-letter-words", "*"] });
@@ -27,4 +30,23 @@ test("top shows a live screen of 80 columns until q or Ctrl-C, and one object pe
   const text = startZoon(["top", "-s", address, "-i", "100ms"]);
   expect((await text.ended).code).toBe(1);
   expect(text.out).toContain("unreachable");
+});
+
+test.each([false, true])("top counts each file once, with a dataLogDir: %p", async (hasLogDir) => {
+  const dataLogDir = hasLogDir ? makeTempDir() : "";
+  const server = await startServer({ cfg: { dataLogDir } });
+  await runZoon(["shell", "-s", server.address, "create", "/a"], { mustSucceed: true });
+  const sumFiles = () =>
+    [server.dataDir, dataLogDir].filter(Boolean).flatMap((home) =>
+      readdirSync(join(home, "version-2")).map((name) =>
+        statSync(join(home, "version-2", name), { throwIfNoEntry: false })?.size ?? 0
+      )
+    ).reduce((sum, bytes) => sum + bytes);
+  // The server measures its directories in the background.
+  const shown = await until("the size with the txn log", async () => {
+    const { out } = await runZoon(["top", "-s", server.address, "-i", "100ms", "-n", "1", "--json"]);
+    const { diskBytes } = JSON.parse(out).servers[0];
+    return diskBytes > sumFiles() / 2 && diskBytes as number;
+  });
+  expect(shown / sumFiles()).toBeCloseTo(1);
 });

@@ -1,5 +1,5 @@
 /** The table of servers, with one row per server. */
-import type { DiskView, ServerAction, ServerView } from "../ensemble_messages.ts";
+import type { ServerAction, ServerView } from "../ensemble_messages.ts";
 import type { TimeSpan } from "../../lib/kit/text/chart_lines.ts";
 import { actionHelp, chooseStateTone, formatServerName, isServing, listActions } from "./ensemble_state.ts";
 import { mergeRuns, type Run } from "./runs.ts";
@@ -61,7 +61,7 @@ function Server({ server, span, control }: {
 }
 
 function Facts({ server }: { readonly server: ServerView }) {
-  const { latencyMs, disk, dataBytes, uptimeMs, znodes, watches, outstanding, node } = server;
+  const { latencyMs, diskBytes, dataBytes, uptimeMs, znodes, watches, outstanding, node } = server;
   const facts: readonly (readonly [string, string | null])[] = [
     ["Address", node === null ? null : server.server],
     ["Up for", uptimeMs === null ? null : formatDuration(uptimeMs)],
@@ -76,7 +76,7 @@ function Facts({ server }: { readonly server: ServerView }) {
     ["Znodes", znodes === null ? null : formatInteger(znodes)],
     ["Data", dataBytes === null ? null : formatBytes(dataBytes)],
     ["Watches", watches === null ? null : formatInteger(watches)],
-    ["On disk", disk === null ? null : formatBytes(sumDiskBytes(disk))],
+    ["On disk", diskBytes === null ? null : formatBytes(diskBytes)],
     ["Version", server.version],
   ];
   return (
@@ -91,11 +91,6 @@ function Facts({ server }: { readonly server: ServerView }) {
       )}
     </dl>
   );
-}
-
-/** The server counts snapshots and logs twice if they share a directory. */
-function sumDiskBytes({ log, snapshots }: DiskView): number {
-  return log === snapshots ? log : log + snapshots;
 }
 
 /** The server's states in the last few minutes. The label beside its name shows the newest. */

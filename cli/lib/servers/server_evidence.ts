@@ -24,6 +24,8 @@ export interface ServerEvidence {
   readonly problem?: string;
   /** True if nothing listens on the server's port, or its host does not exist. */
   readonly nothingListens?: boolean;
+  /** True if the server runs, but refuses this client's TLS certificate. */
+  readonly refusesClient?: boolean;
   /** False while the server has no quorum. */
   readonly isServing: boolean;
   /** Four-letter words that are not on the server's whitelist. */
@@ -35,7 +37,7 @@ export interface ServerEvidence {
   readonly failedLookups?: readonly FailedLookup[];
   readonly failedHandshakes?: readonly FailedHandshake[];
   /** Bytes of the snapshots and of the log, from `dirs`. */
-  readonly disk?: { readonly snapshots: number; readonly log: number };
+  readonly diskBytes?: number;
   readonly conf?: ReadonlyMap<string, string>;
   /** Runtime and system, from `envi`. */
   readonly environment?: ReadonlyMap<string, string>;
@@ -108,7 +110,8 @@ export async function readStatus(
   const finding = parseSrvrAnswer(srvr);
   if (finding.kind === "unreachable") {
     const { problem, nothingListens } = finding;
-    return { server, problem, nothingListens, isServing: false, refused: [] };
+    const refusesClient = srvr.kind === "problem" && srvr.refusesClient;
+    return { server, problem, nothingListens, refusesClient, isServing: false, refused: [] };
   }
   const mntr = finding.kind === "forbidden" ? undefined : await ask(address, "mntr", timeoutMs);
   const [srvrText, mntrText] = [srvr, mntr].map((answer) =>
@@ -153,7 +156,7 @@ function parseReplies({ srvr, conf, mntr, cons, hash, dirs, envi }: Replies) {
     sickness: readSicknessLine(srvr ?? ""),
     failedLookups: readLookupLines(srvr ?? ""),
     failedHandshakes: readHandshakeLines(srvr ?? ""),
-    disk: dirs === undefined ? undefined : parseDiskUsage(parsePairs(dirs, ": ")),
+    diskBytes: dirs === undefined ? undefined : sumDirectorySizes(parsePairs(dirs, ": ")),
     environment: envi === undefined ? undefined : parsePairs(envi, "="),
     conf: conf === undefined ? undefined : parsePairs(conf, "="),
     members: conf?.split("\n").filter((line) => /^server\.\d+=/.test(line)).sort(),
@@ -163,6 +166,8 @@ function parseReplies({ srvr, conf, mntr, cons, hash, dirs, envi }: Replies) {
   };
 }
 
-function parseDiskUsage(sizes: ReadonlyMap<string, string>): ServerEvidence["disk"] {
-  return { snapshots: Number(sizes.get("datadir_size")), log: Number(sizes.get("logdir_size")) };
+/** A server without a separate `dataLogDir` reports the size of its one directory under both names. */
+function sumDirectorySizes(sizes: ReadonlyMap<string, string>): number {
+  const [snapshots, log] = ["datadir_size", "logdir_size"].map((name) => Number(sizes.get(name)));
+  return snapshots === log ? snapshots : snapshots + log;
 }

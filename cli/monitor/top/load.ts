@@ -89,7 +89,7 @@ function computeServerLoad(
   seconds: number,
   all: readonly ServerEvidence[],
 ): ServerLoad {
-  const { server, report, problem, sickness, disk } = now;
+  const { server, report, problem, sickness, diskBytes } = now;
   const { latencyMs: _, ...rates } = computeServerRates(before, now, seconds);
   const waiting = explainWaiting(now, all);
   const watches = now.figures?.get("watch_count");
@@ -104,7 +104,7 @@ function computeServerLoad(
     watches: watches === undefined ? undefined : Number(watches),
     znodes: report?.znodes,
     lagTxns: countLagTxns(report?.zxid, findNewestZxid(all)),
-    diskBytes: disk === undefined ? undefined : disk.snapshots + disk.log,
+    diskBytes,
   };
 }
 

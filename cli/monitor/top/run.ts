@@ -57,15 +57,19 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
       const load = computeEnsembleLoad(earlier, now);
       if (isLive) draw(load);
       else if (json === true) writeOut(`${JSON.stringify({ time: new Date().toISOString(), ...load })}\n`);
-      else {writeOut(
-          formatLoadScreen(load, { width: 80, rows: 24, paint: chooseStyler(false) }).join("\n") + "\n",
-        );}
+      else print(load);
       earlier = now;
     }
     return earlier.servers.some(({ isServing }) => isServing) ? ExitCode.done : ExitCode.failed;
   } finally {
     release();
   }
+}
+
+/** Prints one frame for a reader without a terminal. */
+function print(load: EnsembleLoad): void {
+  const lines = formatLoadScreen(load, { width: 80, rows: 24, paint: chooseStyler(false) });
+  writeOut(`${lines.join("\n")}\n`);
 }
 
 /** Draws over the previous frame, so that nothing flickers. */

@@ -52,7 +52,7 @@ test("evidence has what a server told, and names the words that it may not answe
     server: "a:1",
     isServing: false,
     refused: ["mntr"],
-    disk: { snapshots: 12, log: 34 },
+    diskBytes: 46,
     figures: undefined,
   });
 });
