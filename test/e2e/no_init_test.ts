@@ -49,7 +49,15 @@ test.skipIf(process.getuid?.() !== 0 || Bun.which("setpriv") === null)(
     const binary = makeTempPath("zoon");
     copyFileSync(zoonBinary, binary);
     const home = install(binary);
-    await using other = startProcess(["setpriv", "--reuid=65534", "sh", "-c", "echo up; exec sleep 600"]);
+    const likeServer = ["org.apache.zookeeper.server.quorum.QuorumPeerMain", join(home, "zoo.cfg")];
+    await using other = startProcess([
+      "setpriv",
+      "--reuid=65534",
+      "sh",
+      "-c",
+      "echo up; read _",
+      ...likeServer,
+    ], { keepsInputOpen: true });
     await other.line(/up/);
     const run = (action: string, pidFile: string) =>
       runProcessSync([...asUser, join(home, "zkServer.sh"), "--config", home, action], {
@@ -71,5 +79,27 @@ test.skipIf(process.getuid?.() !== 0 || Bun.which("setpriv") === null)(
     expect(run("stop", join(closed, "zk.pid")))
       .toMatchObject({ code: 1, err: expect.stringContaining("permission denied") });
     expect(existsSync(join(closed, "zk.pid"))).toBe(true);
+  },
+);
+
+test.skipIf(!hasOwnProcesses)(
+  "a pid file from before a restart does not count if its id was taken again",
+  async () => {
+    const [home, other] = [install(), install()];
+    const script = `zk() { ./zkServer.sh --config . $1; }
+    file=data/zookeeper_server.pid; mkdir data
+    sh -c 'echo $$ > $0; exec ./zkServer.sh --config . start' $file; zk stop
+    sleep 1000 & bystander=$!
+    ${other}/zkServer.sh --config ${other} start
+    server=$(cat ${other}/$file); thread=$(ls /proc/$server/task | grep -vx $server | head -1)
+    for pid in $bystander $server $thread; do
+      echo $pid > $file; zk stop
+      echo $pid > $file; zk start; zk stop
+    done
+    kill $bystander && ${other}/zkServer.sh --config ${other} start`;
+    const { out } = await runWithoutInit(script, home);
+    const round = ["STOPPED", "STARTED", "STOPPED"];
+    expect(out.match(/(?<=\.\.\. )\D+?(?= \d|\n)/g))
+      .toEqual(["STARTED", "STOPPED", "STARTED", ...round, ...round, ...round, "already running as process"]);
   },
 );

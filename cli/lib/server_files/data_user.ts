@@ -15,6 +15,7 @@ import {
   readProcLink,
 } from "../kit/process/port_owner.ts";
 import { findStorage, type ServerStorage } from "./server_storage.ts";
+import { isProcessRunning } from "../../../src/io/process/is_running.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 
 /**
@@ -108,7 +109,7 @@ function resolveDirectories({ logs, snapshots }: DataDirs): string[] {
   return [...new Set([logs, snapshots])].map(realPath);
 }
 
-function realPath(path: string): string {
+export function realPath(path: string): string {
   try {
     return realpathSync(path);
   } catch {
@@ -121,10 +122,24 @@ function realPath(path: string): string {
  *   zkServer.sh's file.
  */
 export function findRunningServerPid(dataDir: string): number | undefined {
-  const identity = readSystemFile(join(dataDir, lockName)).split("\n")[0];
-  if (identity !== "" && processIdentity.isRunning(identity)) return Number(identity.split(" ")[0]);
   const pid = Number(readSystemFile(join(dataDir, "zookeeper_server.pid")).trim());
-  return pid > 0 && readSystemFile(`/proc/${pid}/cmdline`).includes("zookeeper") ? pid : undefined;
+  return findLockHolderPid(dataDir) ?? (findServerZooCfg(pid) === undefined ? undefined : pid);
+}
+
+/** @returns The running Zoon server that the lock file of a data directory names. */
+export function findLockHolderPid(dataDir: string): number | undefined {
+  const identity = readSystemFile(join(dataDir, lockName)).split("\n")[0];
+  return processIdentity.isRunning(identity) ? Number(identity.split(" ")[0]) : undefined;
+}
+
+/**
+ * @returns The zoo.cfg of a server that a zkServer.sh has started, Apache's or Zoon's. Undefined for any
+ *   other process, and on a system without /proc.
+ */
+export function findServerZooCfg(pid: number): string | undefined {
+  const commandLine = isProcessRunning(pid) ? readSystemFile(`/proc/${pid}/cmdline`) : "";
+  const [, zooCfg] = apacheMain.exec(commandLine.replace("\0--main-class=", "\0")) ?? [];
+  return zooCfg === undefined ? undefined : resolve(readProcLink(`/proc/${pid}/cwd`), zooCfg);
 }
 
 /** True if a running Zoon server holds this very directory, and not the one from which it was copied. */

@@ -4,24 +4,29 @@ import { hostname } from "node:os";
 import { dirname, join } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { isProcessRunning } from "../../../src/io/process/is_running.ts";
+import { readProcessStat } from "../../../src/io/process/system_file.ts";
 import { userName } from "../../../src/io/process_info.ts";
 import { zookeeperVersion } from "../../../src/admin/version.ts";
-import type { TlsOptions } from "../../../src/client/types.ts";
 import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { apacheVariables } from "../../../src/config/java_flags.ts";
-import type { KnownValues } from "../../../src/config/keys.ts";
-import { readStoreSettings } from "../../../src/config/tls_config.ts";
+import { isWildcard } from "../../../src/quorum/membership.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import { normalizeText } from "../../../src/base/text.ts";
-import { getClientTls, readClientKey } from "../../lib/kit/connect/client_tls.ts";
+import { getClientTls } from "../../lib/kit/connect/client_tls.ts";
 import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
 import { readInstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { ExitCode, failure } from "../../lib/kit/errors.ts";
+import { CliError, ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
-import { findRunningServerPid } from "../../lib/server_files/data_user.ts";
+import {
+  findLockHolderPid,
+  findRunningServerPid,
+  findServerZooCfg,
+  realPath,
+} from "../../lib/server_files/data_user.ts";
+import { loadOwnTls } from "../../lib/server_files/own_server.ts";
 import {
   findInstallationRoot,
   hasOwnConf,
@@ -114,6 +119,25 @@ function readPidFile(path: string): number | undefined {
   }
 }
 
+/**
+ * True if the process in a pid file is still the server of that file. After a restart of the machine or the
+ * container, its id may belong to any other process, also to another server.
+ */
+function isServerRunning(pid: number, zooCfg: string, pidFile: string): boolean {
+  if (!isProcessRunning(pid)) return false;
+  // Without /proc, or without permission to look there, only the id is known.
+  if (readProcessStat(pid).length === 0) return true;
+  const itsZooCfg = findServerZooCfg(pid);
+  try {
+    if (pid === findLockHolderPid(readDataDirSetting(zooCfg))) return true;
+    return itsZooCfg !== undefined && realPath(resolvePidFilePath(itsZooCfg)) === realPath(pidFile);
+  } catch (error) {
+    // A zoo.cfg can no longer be read, so the pid file decides.
+    if (error instanceof CliError) return true;
+    throw error;
+  }
+}
+
 async function start(zooCfg: string): Promise<ExitCode> {
   const config = loadZooCfg(zooCfg);
   const { dataDir, dataLogDir, createDirectories } = config.storage;
@@ -130,7 +154,7 @@ async function start(zooCfg: string): Promise<ExitCode> {
   const path = resolvePidFilePath(zooCfg);
   const pid = readPidFile(path);
   writeOut("Starting zookeeper ... ");
-  if (pid !== undefined && isProcessRunning(pid)) {
+  if (pid !== undefined && isServerRunning(pid, zooCfg, path)) {
     writeOut(`already running as process ${pid}.\n`);
     return ExitCode.failed;
   }
@@ -191,7 +215,7 @@ async function stop(zooCfg: string): Promise<ExitCode> {
   const pid = readPidFile(path);
   writeOut("Stopping zookeeper ... ");
   if (pid === undefined) return printAndSucceed(`no zookeeper to stop (could not find file ${path})\n`);
-  if (isProcessRunning(pid)) {
+  if (isServerRunning(pid, zooCfg, path)) {
     askToStop(pid, path);
     const dueMs = performance.now() + stopMs;
     while (isProcessRunning(pid) && performance.now() < dueMs) await Bun.sleep(20);
@@ -227,9 +251,9 @@ async function printStatus(zooCfg: string): Promise<ExitCode> {
     writeOut("Unable to find either secure or unsecure client port in any configs. Terminating.\n");
     return ExitCode.failed;
   }
-  const host = address.host === "" || address.host === "0.0.0.0" ? "localhost" : address.host;
+  const host = isWildcard(address.host) ? "localhost" : address.host;
   writeOut(`Client port found: ${address.port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
-  const identity = isSecure ? getClientTls() ?? loadTlsIdentity(values) : null;
+  const identity = isSecure ? getClientTls() ?? loadOwnTls(values) : null;
   const finding = parseSrvrAnswer(
     await sendFourLetterWord({ host, port: address.port }, "srvr", statusMs, identity),
   );
@@ -249,15 +273,6 @@ async function printStatus(zooCfg: string): Promise<ExitCode> {
 /** Fallback for a zoo.cfg without a client port: a JVM flag may set one. */
 function chooseClientPort({ client, tls }: ServerConfig) {
   return { listening: client ?? tls?.port, isSecure: client === undefined };
-}
-
-/**
- * The server's own certificate, by which this command can ask it. The server's name is not checked: nothing
- * but its role is read.
- */
-function loadTlsIdentity(values: KnownValues): TlsOptions & { readonly rejectUnauthorized: boolean } {
-  const store = readStoreSettings(values, "ssl.client.keyStore") ?? readStoreSettings(values, "ssl.keyStore");
-  return { ...store && readClientKey(store), rejectUnauthorized: false };
 }
 
 function printAndSucceed(text: string): ExitCode {
