@@ -158,9 +158,8 @@ export async function findHighestRate(
       // The servers sustained the doubled rate but missed the goal. A retry is cheaper than bisecting.
       continue;
     } else if (low > 0) rate = roundRate(high() === Infinity ? 2 * low : Math.sqrt(low * high()));
-    else {rate = rate === lowestRate
-        ? 0
-        : Math.max(lowestRate, roundRate(Math.min(rate / 4, step.reached / 2)));}
+    else if (rate === lowestRate) break;
+    else rate = Math.max(lowestRate, roundRate(Math.min(rate / 4, step.reached / 2)));
   }
   return { rate: low || null, missedRate: high() === Infinity ? null : high(), isPrecise: isClose() };
 }

@@ -14,6 +14,11 @@ const dialsMax = 200;
 /** Time limit for closing sessions. */
 const closeTimeoutMs = 3_000;
 
+/** A server does not tell a client why it refuses a connection. */
+const serverLimits =
+  "a server may be at one of its limits: its open files (ulimit -n), its memory, maxCnxns, " +
+  "or maxClientCnxns for each address: 60 by default, 0 for no limit";
+
 /** Number of files that a process has open in addition to its connections. */
 const otherFilesMax = 50;
 
@@ -45,10 +50,8 @@ export class Connections {
       for (const connection of all) connection.onInterval(nowMs);
       if (missing === 0 || nowMs - readyMs < timeoutMs) return;
       const count = `${missing} of ${all.length} connections have no session`;
-      const hint = "servers limit connections per address with maxClientCnxns: 60 by default, 0 for no limit";
-      this.#problem.resolve(
-        `${count}, and no session was opened in the last ${Math.round(timeoutMs / 1000)} s (${hint})`,
-      );
+      const seconds = Math.round(timeoutMs / 1000);
+      this.#problem.resolve(`${count}, and no session was opened in the last ${seconds} s (${serverLimits})`);
     }, sweepMs);
     const waiting = all.values();
     const dials = Array.from({ length: dialsMax }, async () => {

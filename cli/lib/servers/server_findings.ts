@@ -197,7 +197,8 @@ const table: Readonly<Record<string, Row>> = {
       return !(refused > 0) ? undefined : {
         severity: "warning",
         seen: `${refused} connections were refused since its start`,
-        advice: "its log names the addresses and the limit: maxClientCnxns per address, maxCnxns in total",
+        advice:
+          "its log names the addresses and the limit: maxClientCnxns per address, maxCnxns in total, open files (ulimit -n), or memory",
       };
     },
   },
