@@ -1,7 +1,7 @@
 /** Finds the members of an ensemble that the user did not name. */
 import { isIP } from "node:net";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { votersOf } from "../../src/quorum/membership.ts";
+import { type EnsembleMember, isWildcard, votersOf } from "../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../src/quorum/membership_text.ts";
 import type { EnsembleView, ServerView } from "./ensemble_messages.ts";
 
@@ -15,8 +15,6 @@ export interface Members {
   readonly members: readonly Member[];
   readonly quorum: EnsembleView["quorum"];
 }
-
-const everywhere: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "0:0:0:0:0:0:0:0"]);
 
 /**
  * Reads `/zookeeper/config`.
@@ -45,13 +43,18 @@ export async function resolveMembers(
   };
   const known = await Promise.all(others.map(({ address }) => addressesOf(address)));
   const members = [...others];
-  for (const { addresses, client, observer } of membership.servers) {
+  // A server may list itself as 0.0.0.0. It is then the named server that no other line matches.
+  const isUnnamed = ({ addresses }: EnsembleMember) => Number(isWildcard(addresses[0].host));
+  const servers = membership.servers.toSorted((one, other) => isUnnamed(one) - isUnnamed(other));
+  for (const { addresses, client, observer } of servers) {
     const part = observer ? "observer" : "voter";
     // If the member list has no client address, assume the same port as the other servers.
-    const host = client === undefined || everywhere.has(client.host) ? addresses[0].host : client.host;
+    const host = client === undefined || isWildcard(client.host) ? addresses[0].host : client.host;
     const address = { host, port: client?.port ?? named[0].port };
     const own = await addressesOf(address);
-    const place = known.findIndex((each) => !each.isDisjointFrom(own));
+    const place = isWildcard(host)
+      ? named.findIndex(({ port }, at) => members[at].part === null && port === address.port)
+      : known.findIndex((each) => !each.isDisjointFrom(own));
     if (place < 0) members.push({ address, part });
     else members[place] = { address: named[place], part };
   }

@@ -4,7 +4,7 @@ import { noAddress } from "../../../src/base/host_names.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { chooseListenAddress, isOwnAddress, sortAddresses } from "../../../src/io/network/address.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
-import type { EnsembleAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
+import { type EnsembleAddress, type EnsembleMember, isWildcard } from "../../../src/quorum/membership.ts";
 import { findConnectionProblem } from "../kit/connect/connection_problem.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { describeBlockedMemberPort } from "./quorum_port_check.ts";
@@ -51,7 +51,7 @@ export async function checkNetwork(
         add("error", `${name}: the name ${host} has no address`, "add it to DNS or /etc/hosts");
         continue;
       }
-      if (addresses.some(isOwn)) here.push(server.id);
+      if (isWildcard(host) || addresses.some(isOwn)) here.push(server.id);
       else hasRemoteMember = true;
       const used = chooseListenAddress(addresses, isOwn);
       if (!server.observer && isIP(host) === 0) voters.set(used, [...voters.get(used) ?? [], host]);

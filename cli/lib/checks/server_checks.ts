@@ -1,10 +1,12 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
+import { isWildcard } from "../../../src/quorum/membership.ts";
 import { findDigestMismatches } from "../servers/digest_findings.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 import { findFollowerFaults, findNearLimits, findServerFaults } from "../servers/server_findings.ts";
 import { checkBalance } from "./balance_check.ts";
 import { checkElections } from "./election_check.ts";
+import { replaceOwnWildcards } from "./own_wildcards.ts";
 
 /** A check that compares the servers of an ensemble with each other. */
 type EnsembleCheck = (servers: readonly ServerEvidence[]) => Finding[];
@@ -19,7 +21,8 @@ export function checkServers(servers: readonly ServerEvidence[]): Finding[] {
  *   are.
  */
 export function checkHealth(servers: readonly ServerEvidence[]): Finding[] {
-  return [...findServerFaults(servers), ...ensembleChecks.flatMap((check) => check(servers))];
+  const named = replaceOwnWildcards(servers);
+  return [...findServerFaults(servers), ...ensembleChecks.flatMap((check) => check(named))];
 }
 
 const ensembleChecks: readonly EnsembleCheck[] = [
@@ -114,7 +117,7 @@ export function checkMembers(members: readonly string[], where: string): Finding
   }
   const hosts = Map.groupBy(voters, (line) => parseMemberHost(line));
   for (const [host, lines] of hosts) {
-    if (lines.length < 2 || host === "0.0.0.0") continue;
+    if (lines.length < 2 || isWildcard(host)) continue;
     findings.push({
       severity: "warning",
       where,

@@ -33,3 +33,10 @@ test("with weights no number of voters tells the quorum", async () => {
   const weighted = config.replace("version", "group.1=1:2:3\nweight.1=2\nversion");
   expect((await resolveMembers(weighted, [{ host: "zk1", port: 2181 }], resolve)).quorum).toBe(null);
 });
+
+test.each(["0.0.0.0", "[::]"])("a server that lists itself as %s appears once", async (wildcard) => {
+  const named = ["10.0.0.2", "zk1"].map((host) => ({ host, port: 2181 }));
+  const own = `server.1=${wildcard}:2888:3888;2181\nserver.2=10.0.0.2:2888:3888;2181\nversion=0`;
+  expect((await resolveMembers(own, named, resolve)).members)
+    .toEqual(named.map((address) => ({ address, part: "voter" })));
+});

@@ -281,3 +281,44 @@ test("groups and weights are no servers, and an even number of voters in groups 
   const conf = new Map([["group.1", "1:2:3:4"], ["weight.1", "2"]]);
   expect(seen(well(1, { members: [...members, "server.4=d:1:2;3"], conf }))).toEqual([]);
 });
+
+describe("a server's own wildcard", () => {
+  const listing = (id: number, line: string) =>
+    well(id, { members: members.map((each) => each.split("=")[0] === line.split("=")[0] ? line : each) });
+  const differ = [expect.stringContaining("their lists of servers differ")];
+
+  test.each(["0.0.0.0", "[::]", "[0:0:0:0:0:0:0:0]"])(
+    "%s equals the host that the others give it",
+    (host) => {
+      const servers = [1, 2, 3].map((id) => listing(id, `server.${id}=${host}:1:2;3`));
+      expect([seen(...servers), seen(...servers.slice(1)), seen(servers[0])]).toEqual([[], [], []]);
+    },
+  );
+
+  test("equals the host of its client address, too", () => {
+    const [own, given] = ["server.1=0.0.0.0:1:2;0.0.0.0:3", "server.1=a:1:2;a:3"];
+    expect(seen(listing(1, own), listing(2, given))).toEqual([]);
+  });
+
+  test.each([
+    "server.1=0.0.0.0:9:2;3",
+    "server.1=0.0.0.0:1:9;3",
+    "server.1=0.0.0.0:1:2;9",
+    "server.1=0.0.0.0:1:2;z:3",
+    "server.2=0.0.0.0:1:2;3",
+  ])("does not excuse %s on server 1", (line) => {
+    expect(seen(listing(1, line), well(2), well(3))).toEqual(differ);
+  });
+
+  test("does not excuse two hosts that the others give it", () => {
+    expect(seen(listing(1, "server.1=0.0.0.0:1:2;3"), well(2), listing(3, "server.1=z:1:2;3"))).toEqual(
+      differ,
+    );
+  });
+
+  test("is not in the list that another server should copy", () => {
+    const lost = well(3, { isServing: false, members: undefined, figures: undefined });
+    const [{ advice }] = checkServers([listing(1, "server.1=0.0.0.0:1:2;3"), well(2), lost]);
+    expect(advice).toEndWith(members.join(" "));
+  });
+});

@@ -1,0 +1,47 @@
+/** A server may list itself as 0.0.0.0 or [::], to listen on all addresses. The others give its host. */
+import { parseMemberLines } from "../../../src/quorum/member_lines.ts";
+import {
+  type ClientAddress,
+  type EnsembleMember,
+  formatServerLine,
+  isWildcard,
+} from "../../../src/quorum/membership.ts";
+import type { ServerEvidence } from "../servers/server_evidence.ts";
+
+/**
+ * @returns The same replies, where each server's own `server.N` line is the line that another server has for
+ *   it, if only its wildcards make the two differ.
+ */
+export function replaceOwnWildcards(servers: readonly ServerEvidence[]): ServerEvidence[] {
+  return servers.map((server) => {
+    const key = `server.${server.conf?.get("serverId")}=`;
+    const ofOthers = servers.flatMap(({ conf, members = [] }) =>
+      conf?.get("serverId") === server.conf?.get("serverId") ? [] : members
+    ).filter((line) => line.startsWith(key));
+    const members = server.members?.map((line) =>
+      line.startsWith(key) ? ofOthers.find((other) => isSameButForWildcards(line, other)) ?? line : line
+    );
+    return { ...server, members };
+  });
+}
+
+function isSameButForWildcards(ownLine: string, otherLine: string): boolean {
+  const [own, other] = [ownLine, otherLine].map(parseLine);
+  if (own === undefined || other === undefined) return false;
+  const fill = <Address extends Pick<ClientAddress, "host">>(address: Address, given?: Address) =>
+    given !== undefined && isWildcard(address.host) ? { ...address, host: given.host } : address;
+  const filled = {
+    ...own,
+    addresses: own.addresses.map((address) =>
+      fill(address, other.addresses.find(({ quorumPort }) => quorumPort === address.quorumPort))
+    ),
+    client: own.client && fill(own.client, other.client),
+    secureClient: own.secureClient && fill(own.secureClient, other.secureClient),
+  };
+  return formatServerLine(filled) === formatServerLine(other);
+}
+
+function parseLine(line: string): EnsembleMember | undefined {
+  const [key, value] = line.split("=");
+  return parseMemberLines([{ key, value }], { version: 0, multiAddress: true }).membership.servers[0];
+}
