@@ -69,7 +69,7 @@ function readData(named: string): Data {
   const pid = findRunningServerPid(dataDir) ?? user?.pid;
   return {
     ensemble: above !== undefined && existsSync(join(above, layoutName)) ? above : undefined,
-    listed: addresses && [...new Set(addresses.all.split(","))].join(),
+    listed: addresses?.all,
     own: addresses?.own,
     isMember: isMember(files),
     isInUse: user !== undefined || isLockedHere(dataDir),

@@ -2,6 +2,7 @@
 import { connect, type TlsOptions } from "../../../mod.ts";
 import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
+import { isLoopback } from "../../../src/base/host.ts";
 import { isWildcard, type Membership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { readEnvironmentCredentials } from "../kit/connect/credentials.ts";
@@ -48,13 +49,22 @@ export async function findPorts(
     })).filter(({ host }) => !isWildcard(host) && !servers.some((each) => each.host === host));
     const told = [...named, ...await askAll(unnamed)];
     const listed = listMemberPorts(membership, member.address.host);
-    return { membership, ports: deduplicatePorts([...told.flatMap(parseReportedPorts), ...listed]) };
+    const ports = deduplicatePorts([...told.flatMap(parseReportedPorts), ...listed]);
+    return { membership, ports: ports.filter((port) => !isClosedToOtherMachines(port, membership)) };
   } catch (error) {
     const problem =
       `cannot read the list of members from ${formatServer(member.address)}: ${(error as Error).message}. ` +
       "Add conf to its 4lw.commands.whitelist";
     return { ports: deduplicatePorts(named.flatMap(parseReportedPorts)), problem };
   }
+}
+
+/** True for a client port that a `server.N` line opens only on loopback, as for the probes in a pod. */
+function isClosedToOtherMachines({ host, port }: ServerPort, { servers }: Membership): boolean {
+  return isLoopback(host) &&
+    servers.some(({ addresses, client }) =>
+      client?.port === port && isLoopback(client.host) && !isLoopback(addresses[0].host)
+    );
 }
 
 /**

@@ -53,10 +53,10 @@ export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): Insta
   const isSecure = kind === "secureClient";
   // With TLS, use the server's host name: certificates rarely cover 127.0.0.1.
   const own = named(self, isSecure ? self?.addresses[0].host : "");
-  const all = servers.flatMap((each) => named(each, each.addresses[0].host) ?? []);
-  const voters = servers.filter(({ observer }) => !observer).map((each) =>
-    named(each, each.addresses[0].host) ?? ""
-  );
+  const addressOfMember = (member: EnsembleMember) => named(member, member.addresses[0].host);
+  // The members may share one address on loopback, as in pods. It then leads only to this machine's server.
+  const all = [...new Set(servers.flatMap((each) => addressOfMember(each) ?? []))];
+  const voters = servers.filter(({ observer }) => !observer).map((each) => addressOfMember(each) ?? "");
   return {
     own,
     listening: addressOf(kind, self),
