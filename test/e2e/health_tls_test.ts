@@ -11,7 +11,7 @@ import { runZoon } from "../kit/zoon.ts";
 const refused = "answers, but does not accept the certificate of this check\n";
 const patient = ["--timeout", "60s"];
 
-/** Starts the one member of an ensemble. Its certificate names only the service, and no address. */
+/** Starts the one voter of an ensemble. Its certificate names only the service, and no address. */
 async function startSecureServer(
   host: string,
   change: (home: string) => Record<string, string> = () => ({}),
@@ -26,6 +26,7 @@ async function startSecureServer(
     standaloneEnabled: "false",
     quorumListenOnAllIPs: "true",
     "server.1": `${host}:${await freePort()}:${await freePort()}`,
+    "server.2": `127.0.0.2:${await freePort()}:${await freePort()}:observer`,
     secureClientPort: `${port}`,
     "ssl.keyStore.location": locateStore("service.pem"),
     "ssl.trustStore.location": locateStore("service.pem"),
