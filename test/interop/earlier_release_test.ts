@@ -6,8 +6,8 @@ import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.10.0. */
-const release = "e39cd20c";
+/** Zoon 0.10.1. */
+const release = "27bd4579";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
