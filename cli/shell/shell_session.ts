@@ -150,7 +150,7 @@ export class ShellSession {
     if (!logsIn && !isZkCli && (auth.length > 0 || sasl !== undefined)) {
       this.#host.onNotice(
         "The new session has no login, since connect sends no credentials to servers that it names. " +
-          "To log in, use addauth, or start zoon shell with -s and these servers",
+          "To log in, use addauth, or start a new shell: zoon shell -s HOSTS",
       );
     }
     await this.client();
