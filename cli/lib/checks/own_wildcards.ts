@@ -9,8 +9,8 @@ import {
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
 /**
- * @returns The same replies, where each server's own `server.N` line is the line that another server has for
- *   it, if only its wildcards make the two differ.
+ * @returns The same replies, where each server's own `server.N` line is the line that the other servers have
+ *   for it, if only its wildcards make the two differ. If the others disagree, it takes neither side.
  */
 export function replaceOwnWildcards(servers: readonly ServerEvidence[]): ServerEvidence[] {
   return servers.map((server) => {
@@ -18,8 +18,10 @@ export function replaceOwnWildcards(servers: readonly ServerEvidence[]): ServerE
     const ofOthers = servers.flatMap(({ conf, members = [] }) =>
       conf?.get("serverId") === server.conf?.get("serverId") ? [] : members
     ).filter((line) => line.startsWith(key));
+    if (new Set(ofOthers).size !== 1) return server;
+    const [given] = ofOthers;
     const members = server.members?.map((line) =>
-      line.startsWith(key) ? ofOthers.find((other) => isSameButForWildcards(line, other)) ?? line : line
+      line.startsWith(key) && isSameButForWildcards(line, given) ? given : line
     );
     return { ...server, members };
   });

@@ -316,6 +316,11 @@ describe("a server's own wildcard", () => {
     );
   });
 
+  test("does not take the side of a server that gives it a wrong host", () => {
+    const servers = [listing(1, "server.3=z:1:2;3"), well(2), listing(3, "server.3=0.0.0.0:1:2;3")];
+    expect(checkServers(servers).map(({ where }) => where.split(" | ").length)).toEqual([3]);
+  });
+
   test("is not in the list that another server should copy", () => {
     const lost = well(3, { isServing: false, members: undefined, figures: undefined });
     const [{ advice }] = checkServers([listing(1, "server.1=0.0.0.0:1:2;3"), well(2), lost]);
