@@ -72,9 +72,12 @@ test.each<[string, (home: string) => Record<string, string>]>([
     out: "",
     err: expect.stringContaining("Name one in zoo.cfg by ssl.client.keyStore.location"),
   });
+  expect(await run("zk-server", "status", zooCfg))
+    .toMatchObject({ code: 1, out: expect.stringContaining("by ssl.client.keyStore.location") });
   const client = join(home, "clients/client.pem");
   writeFileSync(zooCfg, formatZooCfg({ ...cfg, "ssl.client.keyStore.location": client }));
   expect(await run("health", "--ready", ...patient)).toEqual({ code: 0, out: "leader\n", err: "" });
+  expect((await run("zk-server", "status", zooCfg)).out).toEndWith("Mode: leader\n");
 });
 
 test("a server is healthy if the check cannot read its key", async () => {

@@ -254,15 +254,17 @@ async function printStatus(zooCfg: string): Promise<ExitCode> {
   const host = isWildcard(address.host) ? "localhost" : address.host;
   writeOut(`Client port found: ${address.port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
   const identity = isSecure ? getClientTls() ?? loadOwnTls(values) : null;
-  const finding = parseSrvrAnswer(
-    await sendFourLetterWord({ host, port: address.port }, "srvr", statusMs, identity),
-  );
+  const answer = await sendFourLetterWord({ host, port: address.port }, "srvr", statusMs, identity);
+  const finding = parseSrvrAnswer(answer);
   if (finding.kind === "serving") return printAndSucceed(`Mode: ${finding.report.mode}\n`);
   // Omit the server's own reason, since scripts search this output for "Mode", "leader" and "follower".
   const pid = values.dataDir === undefined ? undefined : findRunningServerPid(values.dataDir);
   const state = finding.kind === "looking"
     ? "It is running, and waits for a quorum. " +
       `For details: zoon status -s ${formatHostAndPort(host, address.port)}`
+    : answer.kind === "problem" && answer.refusesClient
+    ? "It is running, but does not accept the certificate of this check. " +
+      "Name a client's certificate in zoo.cfg by ssl.client.keyStore.location."
     : pid === undefined
     ? "It is probably not running."
     : `It is running as process ${pid}, but does not answer. It may still be loading its data: see its log.`;
