@@ -96,7 +96,7 @@ test.skipIf(process.platform === "win32").each([
 });
 
 test.skipIf(process.platform !== "linux")(
-  "the files of an archive are root's, and only root may change them, whoever has built it",
+  "the files of an archive are root's, and only root may change them, also if a user built it",
   async () => {
     const directory = makeTempDir();
     const program = join(directory, "program");
