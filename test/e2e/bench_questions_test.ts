@@ -59,12 +59,13 @@ describe.concurrent("servers", () => {
 });
 
 describe.concurrent("questions", () => {
-  test("a goal finds no more than a server of known capacity can do, and prints the curve", async () => {
+  // On a busy machine a pause can hide the capacity, so true_figures_test.ts checks that in virtual time.
+  test("a search for a goal prints the curve, and answers with the highest rate that met it", async () => {
     const { code, out, err } = await bench(
       `-s ${await startMock(1500)} ${brief} --goal p50<60s --duration 500ms`,
     );
     const [, rate] = /^The servers meet p50<60s up to ([\d,.]+) requests per second\./m.exec(out) ?? [];
-    expect(Number(rate?.replace(",", "")), out).toBeWithin(10, 1650);
+    expect(rate, out).toBe(out.match(/[\d,.]+(?= +met )/g)!.at(-1)!);
     expect(code).toBe(0);
     expect(err).toMatch(/^ +1,000\/s +p50 .* +(met|missed)$/m);
     expect(out).toMatch(/^ *rate +goal +ops\/s +p50 ms/m);
