@@ -19,6 +19,8 @@ const needsExecutable = /^test\/(conformance|e2e|interop)\//;
 const testWithStderr = join(import.meta.dir, "test_with_stderr.ts");
 
 removeUserVariables();
+// Tests compare the modes of files, and let other users read their files.
+process.umask(0o022);
 
 const command = readTestCommand();
 const progressDir = process.env[progressVariable];
