@@ -78,8 +78,10 @@ buildah commit --quiet --rm --format docker "$base" "docker.io/library/$base_ima
 install -D "$executable" "$work/build/zoon/dist/zoon"
 cp "$root/LICENSE" "$work/build/zoon/"
 "$bun" "$root/packaging/notices.ts" >"$work/build/zoon/NOTICES.txt"
+# buildah would split the Dockerfile's own path at a comma.
+cp "$dockerfile" "$work/Dockerfile"
 buildah build --pull-never --format docker --platform "linux/$architecture" --build-context "build=$work/build" \
-  --volume "$work/apt.conf:/etc/apt/apt.conf.d/99machine:ro" --tag zoon --file "$dockerfile" "$work/build"
+  --volume "$work/apt.conf:/etc/apt/apt.conf.d/99machine:ro" --tag zoon --file "$work/Dockerfile" "$work/build"
 
 # buildah's own archives have only one tag, and do not compress their layers.
 buildah push --quiet --disable-compression=false zoon "dir:$work/image"
