@@ -80,6 +80,33 @@ test.each<[string, (home: string) => Record<string, string>]>([
   expect((await run("zk-server", "status", zooCfg)).out).toEndWith("Mode: leader\n");
 });
 
+test("zkServer.sh status blames the variables for TLS if they override a correct zoo.cfg", async () => {
+  const { home, zooCfg } = await startSecureServer("localhost", (home) => ({
+    ...otherAuthority(home),
+    "ssl.keyStore.location": locateStore("plain.pem"),
+    "ssl.client.keyStore.location": join(home, "clients/client.pem"),
+  }));
+  const runStatus = (env: Record<string, string>) => runZoon(["zk-server", "status", zooCfg], { env });
+  const correct = { ZOON_CA: locateStore("ca.pem"), ZOON_CERT: join(home, "clients/client.pem") };
+  // JVM flags are split at spaces, which the path of a clone may have.
+  const ca = join(home, "ca.pem");
+  copyFileSync(correct.ZOON_CA, ca);
+  const javaFlags = `-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.location=${ca}`;
+  const cases: [Record<string, string>, string][] = [
+    [{ ZOON_CA: ca }, "does not accept the certificate"],
+    [{ ...correct, ZOON_CERT: locateStore("service.pem") }, "does not accept the certificate"],
+    [{ CLIENT_JVMFLAGS: javaFlags }, "does not accept the certificate"],
+    [{ ...correct, ZOON_CA: join(home, "clients/ca.pem") }, "the TLS handshake of this check fails"],
+  ];
+  for (const [env, problem] of cases) {
+    const { code, out } = await runStatus(env);
+    expect(out).toContain(problem);
+    expect(out).toEndWith("correct them, or unset them to use zoo.cfg.\n");
+    expect(code).toBe(1);
+  }
+  for (const env of [correct, {}]) expect((await runStatus(env)).out).toEndWith("Mode: leader\n");
+});
+
 test("a server is healthy if the check cannot read its key", async () => {
   const key = makeTempPath();
   copyFileSync(locateStore("service.pem"), key);

@@ -13,7 +13,7 @@ import { isWildcard } from "../../../src/quorum/membership.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import { normalizeText } from "../../../src/base/text.ts";
 import { getClientTls } from "../../lib/kit/connect/client_tls.ts";
-import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord, type WordAnswer } from "../../lib/kit/connect/four_letter_word.ts";
 import { readInstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
@@ -258,18 +258,33 @@ async function printStatus(zooCfg: string): Promise<ExitCode> {
   const finding = parseSrvrAnswer(answer);
   if (finding.kind === "serving") return printAndSucceed(`Mode: ${finding.report.mode}\n`);
   // Omit the server's own reason, since scripts search this output for "Mode", "leader" and "follower".
-  const pid = values.dataDir === undefined ? undefined : findRunningServerPid(values.dataDir);
   const state = finding.kind === "looking"
     ? "It is running, and waits for a quorum. " +
       `For details: zoon status -s ${formatHostAndPort(host, address.port)}`
-    : answer.kind === "problem" && answer.refusesClient
-    ? "It is running, but does not accept the certificate of this check. " +
-      "Name a client's certificate in zoo.cfg by ssl.client.keyStore.location."
-    : pid === undefined
-    ? "It is probably not running."
-    : `It is running as process ${pid}, but does not answer. It may still be loading its data: see its log.`;
+    : explainTlsRefusal(answer) ?? explainMissingAnswer(values.dataDir);
   writeOut(`Error contacting service. ${state}\n`);
   return ExitCode.failed;
+}
+
+/** @returns Undefined unless one side refused the other in the TLS handshake. */
+function explainTlsRefusal(answer: WordAnswer): string | undefined {
+  if (answer.kind !== "problem" || !(answer.refusesClient || answer.isTlsRefusal)) return undefined;
+  const [problem, remedy] = answer.refusesClient
+    ? [
+      "It is running, but does not accept the certificate of this check.",
+      "Name a client's certificate in zoo.cfg by ssl.client.keyStore.location.",
+    ]
+    : ["Its port is open, but the TLS handshake of this check fails.", "See its log."];
+  if (getClientTls() === undefined) return `${problem} ${remedy}`;
+  return `${problem} The check takes its certificates from variables such as CLIENT_JVMFLAGS, ZOON_CA and ` +
+    "ZOON_CERT: correct them, or unset them to use zoo.cfg.";
+}
+
+function explainMissingAnswer(dataDir: string | undefined): string {
+  const pid = dataDir === undefined ? undefined : findRunningServerPid(dataDir);
+  return pid === undefined
+    ? "It is probably not running."
+    : `It is running as process ${pid}, but does not answer. It may still be loading its data: see its log.`;
 }
 
 /** Fallback for a zoo.cfg without a client port: a JVM flag may set one. */
