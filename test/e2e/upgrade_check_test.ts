@@ -191,3 +191,23 @@ test.skipIf(isRoot && Bun.which("setpriv") === null)(
     }
   },
 );
+
+test("a flag in Apache's zkServer.sh is an obstacle, and a server does not read it", async () => {
+  const home = makeTempDir();
+  const [bin, conf] = ["bin", "conf"].map((name) => join(home, name));
+  for (const directory of [bin, conf]) mkdirSync(directory);
+  writeFileSync(join(conf, "zoo.cfg"), `dataDir=${home}/data\nclientPort=0\n`);
+  expect(await startZoon(["upgrade-check", conf]).ended).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/^Not checked:\n.*zkServer.sh was not found$/m),
+  });
+  writeFileSync(join(bin, "zkServer.sh"), "#!/bin/sh\njava -Djute.maxbuffer=invalid\n");
+  expect(await check(conf)).toMatchObject({
+    code: 1,
+    plan: { obstacles: [{ where: expect.stringMatching(/bin.zkServer\.sh:2$/) }] },
+  });
+  const server = startZoon(["server", join(conf, "zoo.cfg")]);
+  await server.line(/:\d+/);
+  await server.stop();
+  expect(server.err).not.toContain("jute.maxbuffer");
+});

@@ -4,9 +4,9 @@ import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
 
 const more = `
 Given addresses, it asks the running servers, Zoon's or Apache's, and prints the order in which to
-replace them. Given a zoo.cfg or its directory, it checks the configuration and the TLS files, and
-loads the data as this version would; given a data directory, it only loads the data. It changes
-nothing.
+replace them. Given a zoo.cfg or its directory, it checks the configuration, the TLS files and the
+-D flags in Apache's zkServer.sh, and loads the data as this version would; given a data directory,
+it only loads the data. It changes nothing.
 
 Exit code: 0 the upgrade can start, 1 correct the printed problems first, 2 wrong usage.
 

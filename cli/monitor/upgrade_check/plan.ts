@@ -16,6 +16,8 @@ export interface UpgradePlan {
   readonly obstacles: readonly Finding[];
   /** TLS files that this user may not read. They are no obstacle: the server may run as another user. */
   readonly unchecked?: readonly string[];
+  /** Why the `-D` flags in Apache's start script were not checked. That is no obstacle. */
+  readonly uncheckedFlags?: string;
   /** A step to take before the first server is replaced. No four-letter word shows whether it is done. */
   readonly first?: string;
   /** Servers to replace, in this order; those that run this version already are left out. */

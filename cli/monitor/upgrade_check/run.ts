@@ -28,6 +28,7 @@ import { whitelistChange } from "./apache_releases.ts";
 import { judgeCharset } from "./charset.ts";
 import { checkLogins, listNameChanges } from "./logins.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
+import { checkStartScript } from "./start_script.ts";
 import { checkTlsFiles } from "./tls_files.ts";
 import { checkTreeFitsLimit } from "./tree_fit.ts";
 
@@ -89,11 +90,10 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
   const obstacles = findings.filter(({ severity }) => severity === "error");
   const changes = findings.filter(({ severity }) => severity === "warning").map(({ seen }) => seen);
   if (obstacles.length > 0) return { obstacles, order: [], changes };
-  const { config, notices } = loadServerConfig(
-    isDataDir
-      ? collectConfigSources(undefined, { ...logging, dataDir: path })
-      : collectConfigSources(zooCfg, logging),
-  );
+  const sources = isDataDir
+    ? collectConfigSources(undefined, { ...logging, dataDir: path })
+    : collectConfigSources(zooCfg, logging);
+  const { config, notices } = loadServerConfig(sources);
   for (const { message, fields: { setting, line, remedy, flags } } of notices) {
     if (flags !== undefined) changes.push(`${message}: ${flags}`);
     // A security setting that Apache ignores could lock out clients and other members, or let anyone in.
@@ -104,7 +104,8 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
   }
   const { obstacles: tlsObstacles, unchecked } = await checkTlsFiles(config, zooCfg);
   const logins = await checkLogins(config, notices, zooCfg);
-  obstacles.push(...tlsObstacles, ...logins.obstacles);
+  const script = isDataDir ? { obstacles: [] } : checkStartScript(zooCfg, sources);
+  obstacles.push(...script.obstacles, ...tlsObstacles, ...logins.obstacles);
   changes.push(...logins.changes);
   unchecked.push(...new Set(logins.unchecked));
   if (obstacles.length > 0) return { obstacles, order: [], changes };
@@ -117,7 +118,11 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
     };
   }
   try {
-    return { ...planForData(config, changes), ...unchecked.length > 0 && { unchecked } };
+    return {
+      ...planForData(config, changes),
+      ...unchecked.length > 0 && { unchecked },
+      ...!hasZoonRun(config) && { uncheckedFlags: script.unread },
+    };
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     const seen = `${error.path}: ${error.reason}`;
@@ -191,8 +196,12 @@ function planForData(config: ServerConfig, changesOfConfig: UpgradePlan["changes
 }
 
 /** The files show whether Zoon has run on them, but not the release of either server. */
+function hasZoonRun(config: ServerConfig): boolean {
+  return nodeDisk.exists(join(dataDirsOf(config).snapshots, historyName));
+}
+
 function listChangesOfRelease(config: ServerConfig): string[] {
-  if (nodeDisk.exists(join(dataDirsOf(config).snapshots, historyName))) return listNameChanges(config);
+  if (hasZoonRun(config)) return listNameChanges(config);
   const hasWhitelist = Object.keys(config.settings).some((key) => key.endsWith("4lw.commands.whitelist"));
   return config.configFile === undefined || hasWhitelist ? [] : [whitelistChange];
 }
@@ -207,7 +216,8 @@ function isObserverMaster({ settings, ensemble, serverId }: ServerConfig): boole
   return isVoter && Number(settings.observerMasterPort ?? settings["zookeeper.observerMasterPort"]) > 0;
 }
 
-function formatUpgradePlan({ obstacles, unchecked, first, order, changes, data }: UpgradePlan): string {
+function formatUpgradePlan(plan: UpgradePlan): string {
+  const { obstacles, unchecked, uncheckedFlags, first, order, changes, data } = plan;
   const lines: string[] = [];
   if (data !== undefined) lines.push(data);
   if (first !== undefined) lines.push(data === undefined ? `First ${first}.` : `${first}.`);
@@ -228,11 +238,18 @@ function formatUpgradePlan({ obstacles, unchecked, first, order, changes, data }
   } else {
     lines.push(data === undefined ? "All servers run this version." : "Nothing prevents the upgrade.");
   }
+  if ((unchecked ?? uncheckedFlags) !== undefined) lines.push("Not checked:");
   if (unchecked !== undefined) {
     lines.push(
-      "Not checked:",
       ...unchecked.map((path) => `  ${path}: this user may not read it`),
       "    → to check all TLS files, run this command again as the server's user",
+    );
+  }
+  if (uncheckedFlags !== undefined) {
+    lines.push(
+      `  -D flags in the command that starts Apache: ${uncheckedFlags}`,
+      "    → if zkServer.sh starts it, set ZOOBINDIR to the directory of that script, and run this command again as the server's user.",
+      "      If a unit or another script runs java itself, copy its -D flags to SERVER_JVMFLAGS in java.env beside zoo.cfg",
     );
   }
   if (changes.length > 0) lines.push("What changes:", ...changes.map((change) => `  ${change}`));
