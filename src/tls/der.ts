@@ -24,6 +24,9 @@ export const Tag = {
   set: 0x31,
 } as const;
 
+/** Java's limit. */
+const objectIdBytesMax = 4096;
+
 /** A DER-encoded value, which may contain nested values. */
 export class DerValue {
   readonly tag: number;
@@ -51,18 +54,19 @@ export class DerValue {
   /** An object identifier, such as `1.2.840.113549.1.7.1`. @throws {DerError} */
   get objectId(): string {
     const { content } = this.as(Tag.objectId, "an object identifier");
-    const numbers: number[] = [];
-    let number = 0;
+    if (content.length > objectIdBytesMax) throw new DerError("an object identifier is too large");
+    // A number can have any size: below 2.25 it is a UUID.
+    const numbers: bigint[] = [];
+    let number = 0n;
     for (const byte of content) {
-      number = number * 128 + (byte & 0x7f);
-      if (number > Number.MAX_SAFE_INTEGER) throw new DerError("an object identifier is too large");
+      number = number * 128n + BigInt(byte & 0x7f);
       if (byte > 0x7f) continue;
       numbers.push(number);
-      number = 0;
+      number = 0n;
     }
-    const [first = 0, ...rest] = numbers;
-    const top = Math.min(2, Math.floor(first / 40));
-    return [top, first - 40 * top, ...rest].join(".");
+    const [first = 0n, ...rest] = numbers;
+    const top = first < 80n ? first / 40n : 2n;
+    return [top, first - 40n * top, ...rest].join(".");
   }
 
   /** The value as a non-negative integer. @throws {DerError} If it is not one, or is too large. */
