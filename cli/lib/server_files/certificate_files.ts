@@ -20,6 +20,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { normalizeText } from "../../../src/base/text.ts";
+import { readNames } from "../../../src/io/tls/certificate_names.ts";
 import { openPrivateKey } from "../../../src/io/tls/private_key.ts";
 import { describeTlsError, wrongKeyPassword } from "../../../src/tls/library_error.ts";
 import { tidyPem } from "../../../src/tls/pem.ts";
@@ -218,13 +219,14 @@ function describeCertificateFile(
   state: CertificateFile["state"],
 ): CertificateFile {
   const certificate = parseCertificate(text, path);
-  const [, name = path] = /^CN=(.*)$/m.exec(certificate.subject) ?? [];
-  const hosts = certificate.subjectAltName?.split(", ").map((each) =>
+  const { subject, alternatives } = readNames(certificate);
+  const [, name = path] = /^CN=(.*)$/m.exec(subject) ?? [];
+  const hosts = alternatives.split(", ").map((each) =>
     each.replace(/^(?:DNS|IP Address):/, "").toLowerCase()
   );
   return {
     path,
-    owner: { name, ...(hosts === undefined ? {} : { hosts: hosts.map(shortenIpv6Address) }) },
+    owner: { name, ...(alternatives === "" ? {} : { hosts: hosts.map(shortenIpv6Address) }) },
     expires: new Date(certificate.validTo),
     state,
   };

@@ -7,6 +7,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { TlsOptions } from "../../../mod.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
+import { formatIssuer } from "../../../src/io/tls/certificate_names.ts";
 import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { isPem, loadTlsOptions, readServerKey } from "../../lib/kit/connect/client_tls.ts";
@@ -106,6 +107,6 @@ function findChainProblem(
       certificate.verify(each.publicKey) && isTrusted(each, left.filter((other) => other !== each))
     );
   if (isTrusted(own, others)) return undefined;
-  const issuer = own.issuer.replaceAll("\n", ", ");
+  const issuer = formatIssuer(own);
   return `it is signed by ${issuer}, and neither ${ca} nor the file itself has the certificate chain to that issuer`;
 }

@@ -7,13 +7,51 @@ export type Resolve = (name: string) => Promise<readonly string[]>;
 /** Largest number of a certificate's names that are looked up in DNS. */
 const lookupsMax = 8;
 
+/** Stands for an empty name in messages. */
+const noName = "(no name)";
+
+/**
+ * The only place that reads the names of a certificate. The runtime gives `undefined` or `null` for a name that
+ * is empty or that it cannot print, although its types promise a string.
+ *
+ * @returns Subject and issuer with one attribute in each line, and the alternative names with commas between
+ *   them. A missing name is "".
+ */
+export function readNames(
+  { subject, issuer, subjectAltName }: Partial<
+    Pick<X509Certificate, "subject" | "issuer" | "subjectAltName">
+  >,
+): { readonly subject: string; readonly issuer: string; readonly alternatives: string } {
+  return { subject: subject ?? "", issuer: issuer ?? "", alternatives: subjectAltName ?? "" };
+}
+
+/** @returns The subject, for a message. If it is empty, the alternative names. */
+export function formatSubject(certificate: X509Certificate): string {
+  return joinLines(readNames(certificate).subject) || formatNames(certificate);
+}
+
+export function formatIssuer(certificate: X509Certificate): string {
+  return joinLines(readNames(certificate).issuer) || noName;
+}
+
+/** @returns The alternative names, for a message. If there are none, the subject. */
+export function formatNames(certificate: X509Certificate): string {
+  const { alternatives, subject } = readNames(certificate);
+  return alternatives.replaceAll(/(?:DNS|IP Address):/g, "") || joinLines(subject) || noName;
+}
+
+function joinLines(name: string): string {
+  return name.replaceAll("\n", ", ");
+}
+
 /**
  * @returns True if a certificate names a host. The common name counts only if there are no other names, as in
  *   Java.
  */
 export function matchesHost(certificate: X509Certificate, host: string): boolean {
   if (host === "") return false;
-  if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
+  // The check throws for an IPv6 address with a zone, such as fe80::1%eth0.
+  if (isIP(host) !== 0) return certificate.checkIP(host.replace(/%.*/, "")) !== undefined;
   return certificate.checkHost(host, { partialWildcards: false }) !== undefined;
 }
 
@@ -25,11 +63,6 @@ const anyUsage = "2.5.29.37.0";
 export function allowsKeyUsage({ keyUsage }: X509Certificate, usage: string): boolean {
   const usages: readonly string[] | undefined = keyUsage;
   return usages === undefined || usages.includes(usage) || usages.includes(anyUsage);
-}
-
-export function formatNames(certificate: X509Certificate): string {
-  const { subjectAltName, subject } = certificate;
-  return subjectAltName?.replaceAll(/(?:DNS|IP Address):/g, "") ?? subject.replaceAll("\n", ", ");
 }
 
 /**
@@ -49,7 +82,8 @@ export async function hasNameResolvingTo(
   return await Promise.any(matches).catch(() => false);
 }
 
-export function listDnsNames({ subjectAltName, subject }: X509Certificate): string[] {
-  if (subjectAltName === undefined) return [...subject.matchAll(/^CN=(.+)$/gm)].map(([, name]) => name);
-  return [...subjectAltName.matchAll(/(?:^|, )DNS:([^,"]+)/g)].map(([, name]) => name);
+export function listDnsNames(certificate: X509Certificate): string[] {
+  const { alternatives, subject } = readNames(certificate);
+  if (alternatives === "") return [...subject.matchAll(/^CN=(.+)$/gm)].map(([, name]) => name);
+  return [...alternatives.matchAll(/(?:^|, )DNS:([^,"]+)/g)].map(([, name]) => name);
 }

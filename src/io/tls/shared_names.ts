@@ -4,6 +4,7 @@
  * not.
  */
 import type { X509Certificate } from "node:crypto";
+import { readNames } from "./certificate_names.ts";
 
 export const sharedNameProblem =
   "several trusted authorities have the same name, and a certificate without an authority key identifier is " +
@@ -12,7 +13,7 @@ export const sharedNameProblem =
 
 /** @returns The names that belong to authorities with different keys. */
 export function findSharedNames(authorities: readonly X509Certificate[]): string[] {
-  return [...Map.groupBy(authorities, ({ subject }) => subject)]
+  return [...Map.groupBy(authorities, (each) => readNames(each).subject)]
     .filter(([, [first, ...others]]) => others.some(({ publicKey }) => !publicKey.equals(first.publicKey)))
     .map(([name]) => name);
 }

@@ -13,7 +13,16 @@ import { hasAuthorityKeyId, readSubject } from "../../tls/certificate.ts";
 import { isRevoked, readRevocationLists, type RevocationList } from "../../tls/revocation_list.ts";
 import { type Store, StoreError } from "../../tls/store.ts";
 import type { BunSocket } from "../network/bun_socket.ts";
-import { formatNames, hasNameResolvingTo, matchesHost, type Resolve, Usage } from "./certificate_names.ts";
+import {
+  formatIssuer,
+  formatNames,
+  formatSubject,
+  hasNameResolvingTo,
+  matchesHost,
+  readNames,
+  type Resolve,
+  Usage,
+} from "./certificate_names.ts";
 import { chooseKey } from "./choose_key.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
 import { userName } from "../process_info.ts";
@@ -242,10 +251,8 @@ export class TlsIdentity {
    * signed them.
    */
   #warnOfMissingIssuers(certificates: readonly X509Certificate[]): void {
-    const subjects = new Set(certificates.map(({ subject }) => subject));
-    const missing = certificates.filter(({ issuer }) => !subjects.has(issuer)).map(({ issuer }) =>
-      joinNameLines(issuer)
-    );
+    const subjects = new Set(certificates.map((each) => readNames(each).subject));
+    const missing = certificates.filter((each) => !subjects.has(readNames(each).issuer)).map(formatIssuer);
     if (missing.length === 0) return;
     this.#logger.warn(
       "Certificates will be refused: with a revocation list, the trust store needs every authority up to the root, " +
@@ -256,10 +263,10 @@ export class TlsIdentity {
 
   /** The certificates of the other side are probably made like this server's. */
   #warnOfSharedName(own: X509Certificate): void {
-    if (!this.#sharedNames.includes(own.issuer) || hasAuthorityKeyId(own.raw)) return;
+    if (!this.#sharedNames.includes(readNames(own).issuer) || hasAuthorityKeyId(own.raw)) return;
     this.#logger.warn(`Certificates like this server's may be refused: ${sharedNameProblem}`, {
       path: this.#config.trustStore!.path,
-      issuer: joinNameLines(own.issuer),
+      issuer: formatIssuer(own),
     });
   }
 
@@ -341,11 +348,7 @@ function makeFileError(path: string, key: string, rule: string): ConfigError {
 
 /** @returns The message for a certificate that TLS found invalid. */
 export function describeInvalidCertificate(certificate: Uint8Array, error: Error): string {
-  const { subject, issuer } = new X509Certificate(certificate);
-  return `the certificate of ${joinNameLines(subject)}, signed by ${joinNameLines(issuer)}, ` +
+  const shown = new X509Certificate(certificate);
+  return `the certificate of ${formatSubject(shown)}, signed by ${formatIssuer(shown)}, ` +
     `is not valid here: ${describeTlsError(error)}`;
-}
-
-function joinNameLines(name: string): string {
-  return name.replaceAll("\n", ", ");
 }
