@@ -10,7 +10,6 @@ const reasons: readonly (readonly [RegExp, string])[] = [
     /pkcs8 routines.*(?:unknown|unsupported)|unsupported encryption|envelope routines::unsupported$/,
     unsupportedKeyCipher,
   ],
-  [/decrypt|passphrase|password|interrupted/, wrongKeyPassword],
   [/key values mismatch|key type mismatch/, "the key does not match the certificate"],
   [/key too small|md too weak/, "the key or its signature is too weak for TLS"],
   [/wrong version number|packet length too long|http request/, "the other side does not speak TLS"],
@@ -21,6 +20,10 @@ const reasons: readonly (readonly [RegExp, string])[] = [
     "the other side does not accept the certificate",
   ],
   [/peer did not return a certificate/, "the other side has no certificate"],
+  [
+    /bad decrypt|bad record mac|digest check failed|ssl routines(?!.*cert).*(?:decode|parse)/,
+    "a TLS message is damaged",
+  ],
   [
     /pem routines|asn\.?1|decode|no start line|base64|parse|invalid (?:private key|ca\b)/,
     "a key or certificate is damaged, or has an unknown format",

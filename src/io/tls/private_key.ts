@@ -9,12 +9,12 @@ export function openPrivateKey(key: string, passphrase: string | undefined): Key
   try {
     return process.getBuiltinModule("node:crypto").createPrivateKey({ key, passphrase });
   } catch (error) {
-    // Only the padding shows a wrong password, and by chance it is valid for one password in 256.
-    if (
-      key.includes("ENCRYPTED") && ![wrongKeyPassword, unsupportedKeyCipher].includes(describeTlsError(error))
-    ) {
-      throw new Error(`${wrongKeyPassword}. If the password is right, the key is damaged`);
+    if (!key.includes("ENCRYPTED") || describeTlsError(error) === unsupportedKeyCipher) throw error;
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (/decrypt|passphrase|password|interrupted/i.test(`${code} ${message}`)) {
+      throw new Error(wrongKeyPassword);
     }
-    throw error;
+    // Only the padding shows a wrong password, and by chance it is valid for one password in 256.
+    throw new Error(`${wrongKeyPassword}. If the password is right, the key is damaged`);
   }
 }

@@ -13,6 +13,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { storeCrypto } from "../../../src/io/tls/store_crypto.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
 import { type StoreCrypto, StoreError } from "../../../src/tls/store.ts";
+import { openPrivateKey } from "../../../src/io/tls/private_key.ts";
 import { describeTlsError } from "../../../src/tls/library_error.ts";
 import { toPem } from "../../../src/tls/pem.ts";
 import { countCases } from "../../kit/quick_run.ts";
@@ -168,7 +169,7 @@ test("errors of the TLS library are put into plain words", () => {
     }
   };
   const { key } = read("encrypted.pem").keys[0];
-  expect(textOf(() => createPrivateKey({ key, passphrase: "wrong" }))).toContain("password");
+  expect(textOf(() => openPrivateKey(key, "wrong"))).toContain("password");
   const damaged = "a key or certificate is damaged, or has an unknown format";
   expect(textOf(() => createPrivateKey("no key"))).toBe(damaged);
   expect(textOf(() => new X509Certificate(toPem("CERTIFICATE", Uint8Array.of(1, 2, 3))))).toBe(damaged);
