@@ -1,3 +1,4 @@
+import type { PeerCertificate } from "../base/network.ts";
 import type { Acl, AuthId } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import type { AuthProvider } from "./auth_provider.ts";
@@ -28,7 +29,7 @@ export class Access {
    * @returns The ids of a new connection: the client's address, and the subject of its certificate if it has
    *   one.
    */
-  makeInitialIds(remoteAddress: string, certificate: Uint8Array | undefined): readonly AuthId[] {
+  makeInitialIds(remoteAddress: string, certificate: PeerCertificate | undefined): readonly AuthId[] {
     const address = { scheme: "ip", id: remoteAddress };
     if (certificate === undefined) return [address];
     const own = this.#providers.get("x509")?.authenticate(noCredential, remoteAddress, certificate);

@@ -1,3 +1,4 @@
+import type { PeerCertificate } from "../base/network.ts";
 import type { AuthId } from "../protocol/acl.ts";
 
 /**
@@ -18,7 +19,7 @@ export abstract class AuthProvider {
   abstract authenticate(
     credential: Uint8Array,
     remoteAddress: string,
-    certificate?: Uint8Array,
+    certificate?: PeerCertificate,
   ): readonly AuthId[] | null;
   abstract isValidAclId(aclId: string): boolean;
 

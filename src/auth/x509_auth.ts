@@ -1,6 +1,6 @@
+import type { PeerCertificate } from "../base/network.ts";
 import { isCertificateSubject } from "../base/subject.ts";
 import type { AuthId } from "../protocol/acl.ts";
-import { readSubject } from "../tls/certificate.ts";
 import { AuthProvider } from "./auth_provider.ts";
 
 /**
@@ -22,10 +22,10 @@ export class X509Auth extends AuthProvider {
   authenticate(
     _credential: Uint8Array,
     _remoteAddress: string,
-    certificate?: Uint8Array,
+    certificate?: PeerCertificate,
   ): readonly AuthId[] | null {
     if (certificate === undefined) return null;
-    const own = { scheme: this.scheme, id: readSubject(certificate) };
+    const own = { scheme: this.scheme, id: certificate.subject };
     return own.id === this.#superUser ? [{ scheme: "super", id: own.id }, own] : [own];
   }
 

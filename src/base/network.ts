@@ -1,13 +1,22 @@
 import type { HostNames } from "./host_names.ts";
 import type { SharedBytes } from "./shared_bytes.ts";
 
+/** What a server needs of a peer's certificate. It is read once, before the connection is accepted. */
+export interface PeerCertificate {
+  /** As Java writes it: the id of scheme `x509`. */
+  readonly subject: string;
+  readonly issuer: string;
+  /** The serial number, with one character per byte. */
+  readonly serial: string;
+}
+
 /** One side of a TCP connection. */
 export interface Socket {
   /** The peer's IP address. An IPv4 address is in dotted form, even on an IPv6 socket. */
   readonly remoteAddress: string;
   readonly remotePort: number;
-  /** The client's certificate in DER, which TLS has checked; absent without one. */
-  readonly certificate?: Uint8Array;
+  /** The client's certificate, which TLS has checked; absent without one. */
+  readonly certificate?: PeerCertificate;
   /** True if the peer has ended its half. Bytes that had to wait may be delivered after that. */
   readonly hasPeerEnded?: boolean;
   /**

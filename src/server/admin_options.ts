@@ -1,3 +1,4 @@
+import type { PeerCertificate } from "../base/network.ts";
 import type { AdminServiceOptions } from "../admin/http/admin_service.ts";
 import type { RestoreCommandHost } from "../admin/http/restore_command.ts";
 import { X509Auth } from "../auth/x509_auth.ts";
@@ -15,7 +16,7 @@ export function makeAdminOptions(
   const { hub, config: { http, auth }, world, database: { snapshots }, metrics, access } = core;
   const common = {
     nowMs: () => world.clock.monotonicMs(),
-    authenticate: (scheme: string, credential: string, certificate?: Uint8Array) => {
+    authenticate: (scheme: string, credential: string, certificate?: PeerCertificate) => {
       // HTTP clients may present certificates even if the client port does not use x509 authentication.
       const provider = access.provider(scheme) ??
         (scheme === "x509" ? new X509Auth(auth.superSubject) : undefined);

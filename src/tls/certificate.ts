@@ -3,6 +3,7 @@
  * does not have.
  */
 import { encodeHex } from "../base/bytes.ts";
+import type { PeerCertificate } from "../base/network.ts";
 import { decodeLatin1 } from "../base/text.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 
@@ -42,16 +43,20 @@ const names: Readonly<Record<string, string>> = {
   "0.9.2342.19200300.100.1.25": "DC",
 };
 
-/**
- * @returns The subject of a certificate as Java writes it: the id of scheme `x509` (X500Principal.getName,
- *   RFC 2253).
- * @throws {DerError} If the bytes are no certificate.
- */
-export function readSubject(certificate: Uint8Array): string {
-  return formatDistinguishedName(readCertificateFields(certificate).subject);
+/** @throws {DerError} If the bytes are no certificate, or a name cannot be read. */
+export function readCertificate(certificate: Uint8Array): PeerCertificate {
+  const { subject, issuer, serial } = readCertificateFields(certificate);
+  return {
+    subject: formatDistinguishedName(subject),
+    issuer: formatDistinguishedName(issuer),
+    serial: decodeLatin1(serial.content),
+  };
 }
 
-/** @returns An X.500 distinguished name, formatted as Java does. @throws {DerError} */
+/**
+ * @returns An X.500 distinguished name, formatted as Java does (X500Principal.getName, RFC 2253).
+ * @throws {DerError}
+ */
 export function formatDistinguishedName(name: DerValue): string {
   return name.children.reverse().map((parts) => parts.children.map(formatAttribute).join("+")).join(",");
 }

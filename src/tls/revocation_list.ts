@@ -1,5 +1,6 @@
+import type { PeerCertificate } from "../base/network.ts";
 import { decodeLatin1, normalizeText } from "../base/text.ts";
-import { formatDistinguishedName, readCertificateFields } from "./certificate.ts";
+import { formatDistinguishedName } from "./certificate.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 import { parsePemBlocks, toPem } from "./pem.ts";
 import { StoreError } from "./store.ts";
@@ -21,10 +22,8 @@ export interface RevocationList {
 /**
  * @returns True if one of the lists has this certificate. It does not look at the authorities that signed it.
  */
-export function isRevoked(certificate: Uint8Array, lists: readonly RevocationList[]): boolean {
-  const { issuer, serial } = readCertificateFields(certificate);
-  const name = formatDistinguishedName(issuer), number = decodeLatin1(serial.content);
-  return lists.some((list) => list.issuer === name && list.serials.has(number));
+export function isRevoked({ issuer, serial }: PeerCertificate, lists: readonly RevocationList[]): boolean {
+  return lists.some((list) => list.issuer === issuer && list.serials.has(serial));
 }
 
 const label = "X509 CRL";

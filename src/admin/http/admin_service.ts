@@ -1,3 +1,4 @@
+import type { PeerCertificate } from "../../base/network.ts";
 import type { AdminCommand, CommandFields, FourLetterSettings } from "../command.ts";
 import { adminCommands } from "../commands.ts";
 import type { FourLetterWord } from "../four_letter_words.ts";
@@ -26,8 +27,8 @@ export interface AdminRequest {
   header(name: string): string | undefined;
   /** The request's body; null for none. */
   readonly body: AsyncIterable<Uint8Array> | null;
-  /** The client's certificate in DER; absent without one. */
-  readonly certificate?: Uint8Array;
+  /** The client's certificate; absent without one. */
+  readonly certificate?: PeerCertificate;
 }
 
 export interface AdminReply {

@@ -1,3 +1,4 @@
+import type { PeerCertificate } from "../../base/network.ts";
 import type { AuthId } from "../../protocol/acl.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { Counter } from "../../metrics/counter.ts";
@@ -26,10 +27,10 @@ export interface CommandHost {
   /** Monotonic time in ms. */
   nowMs(): number;
   /**
-   * @param certificate The client's, in DER. It is the credential of scheme x509.
+   * @param certificate The client's. It is the credential of scheme x509.
    * @returns The ids that a credential proves; null if none, or if there is no such scheme.
    */
-  authenticate(scheme: string, credential: string, certificate?: Uint8Array): readonly AuthId[] | null;
+  authenticate(scheme: string, credential: string, certificate?: PeerCertificate): readonly AuthId[] | null;
 }
 
 export interface SnapshotCommandHost extends CommandHost {
@@ -46,7 +47,7 @@ export interface SnapshotCommandHost extends CommandHost {
 export interface Caller {
   /** The value of the `Authorization` header. */
   readonly authorization?: string;
-  readonly certificate?: Uint8Array;
+  readonly certificate?: PeerCertificate;
 }
 
 export interface FileOutcome {

@@ -15,7 +15,7 @@ import { chooseListenAddress, normalizeAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
 import { listensOnIpv6, systemNames } from "./system_names.ts";
 import type { DialTls } from "../tls/tls_dial.ts";
-import { readPeerCertificate, TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
+import { TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
 
 export interface BunNetworkOptions {
   /** Turns on TCP keepalive for accepted connections. Default: off. */
@@ -248,10 +248,9 @@ function connectTo(
           if (secure !== undefined) {
             connected = raw;
             return secure.dialSecurely(raw, { ...secure, address }, {
-              done(tls) {
+              done(tls, certificate) {
                 disarm();
-                const peer = { certificate: readPeerCertificate(tls), isClient: false };
-                const opened = BunSocket.open(tls, address, port, open, peer);
+                const opened = BunSocket.open(tls, address, port, open, { certificate, isClient: false });
                 secure.identity.watch(opened);
                 resolve(opened);
               },

@@ -1,5 +1,5 @@
 import { Deque } from "../../base/deque.ts";
-import type { Socket, SocketEvents } from "../../base/network.ts";
+import type { PeerCertificate, Socket, SocketEvents } from "../../base/network.ts";
 import type { SharedBytes } from "../../base/shared_bytes.ts";
 import { countTraffic } from "../process/garbage.ts";
 import { normalizeAddress } from "./address.ts";
@@ -19,7 +19,7 @@ export type RawSocket = Bun.Socket<RawEvents>;
 
 /** The other side of a TLS connection. */
 interface TlsPeer {
-  readonly certificate: Uint8Array | undefined;
+  readonly certificate: PeerCertificate | undefined;
   /** False for another server. */
   readonly isClient: boolean;
 }
@@ -64,7 +64,7 @@ export class BunSocket implements Socket, RawEvents {
   static openCount = 0;
   readonly remoteAddress: string;
   readonly remotePort: number;
-  readonly certificate?: Uint8Array;
+  readonly certificate?: PeerCertificate;
   hasPeerEnded = false;
   readonly #raw: RawSocket;
   readonly #isTlsClient: boolean;

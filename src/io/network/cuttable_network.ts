@@ -10,6 +10,7 @@ import type {
   HandshakeCounts,
   Listener,
   Network,
+  PeerCertificate,
   PortSharing,
   Socket,
   SocketEvents,
@@ -99,7 +100,7 @@ export class CuttableNetwork implements Network {
 class Link implements Socket, SocketEvents {
   readonly remoteAddress: string;
   readonly remotePort: number;
-  readonly certificate?: Uint8Array;
+  readonly certificate?: PeerCertificate;
   /**
    * The event handlers of the socket's owner; null once the owner has been told that the connection closed.
    */

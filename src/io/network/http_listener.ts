@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { LimitedLog } from "../../base/limited_log.ts";
 import type { Logger } from "../../base/log.ts";
-import { ListenError } from "../../base/network.ts";
+import { ListenError, type PeerCertificate } from "../../base/network.ts";
 import type { AdminReply, AdminRequest } from "../../admin/http/admin_service.ts";
 import type { ByteStream } from "../../admin/http/snapshot_command.ts";
 import { SystemClock } from "../system_clock.ts";
@@ -86,13 +86,13 @@ function listenAt(hostname: string, port: number, service: HttpService): HttpLis
 export function serveHttpOnUnixSocket(
   path: string,
   service: HttpService,
-  certificate?: Uint8Array,
+  certificate?: PeerCertificate,
 ): () => void {
   const server = Bun.serve({ ...makeServeOptions(service, certificate), unix: path });
   return () => void server.stop(true);
 }
 
-function makeServeOptions(service: HttpService, certificate?: Uint8Array) {
+function makeServeOptions(service: HttpService, certificate?: PeerCertificate) {
   return {
     ...makeCommonServeOptions(() => new Response(null, { status: 500 })),
     // Only a restore has a large body. It is not held in memory, but written to the disk as it arrives.
@@ -101,7 +101,7 @@ function makeServeOptions(service: HttpService, certificate?: Uint8Array) {
   };
 }
 
-function answer(service: HttpService, request: Request, certificate?: Uint8Array): Promise<Response> {
+function answer(service: HttpService, request: Request, certificate?: PeerCertificate): Promise<Response> {
   const url = readRequestTarget(request);
   const { promise, resolve } = Promise.withResolvers<Response>();
   service.answer({

@@ -11,8 +11,8 @@ const lookupsMax = 8;
 const noName = "(no name)";
 
 /**
- * The only place that reads the names of a certificate. The runtime gives `undefined` or `null` for a name that
- * is empty or that it cannot print, although its types promise a string.
+ * The only place that reads the names of a certificate. The runtime gives `undefined` or `null` for a name
+ * that is empty or that it cannot print, although its types promise a string.
  *
  * @returns Subject and issuer with one attribute in each line, and the alternative names with commas between
  *   them. A missing name is "".
@@ -71,15 +71,17 @@ export function allowsKeyUsage({ keyUsage }: X509Certificate, usage: string): bo
  *
  * @returns True if one of the names has this address.
  */
-export async function hasNameResolvingTo(
+export function hasNameResolvingTo(
   certificate: X509Certificate,
   address: string,
   resolve: Resolve,
 ): Promise<boolean> {
   const names = listDnsNames(certificate).filter((name) => !name.includes("*")).slice(0, lookupsMax);
-  // Return at the first match, since the lookup of another name may hang.
-  const matches = names.map(async (name) => (await resolve(name)).includes(address) || Promise.reject());
-  return await Promise.any(matches).catch(() => false);
+  return new Promise((done, fail) => {
+    // Return at the first match, since the lookup of another name may hang.
+    const lookups = names.map(async (name) => (await resolve(name)).includes(address) && done(true));
+    Promise.all(lookups).then(() => done(false), fail);
+  });
 }
 
 export function listDnsNames(certificate: X509Certificate): string[] {

@@ -13,9 +13,6 @@ import { describeInvalidCertificate } from "./tls_identity.ts";
 /** TLS error code for a certificate that is valid, but issued for another name. */
 const otherName = "ERR_TLS_CERT_ALTNAME_INVALID";
 
-/** Why a connection ended before the other server showed a certificate. */
-const noHandshake = "no TLS handshake; does that server speak TLS (sslQuorum, portUnification)?";
-
 /** The address at which another server was dialled. */
 export interface Dialled {
   readonly host: string;
@@ -54,11 +51,10 @@ export class PeerNames {
    * @returns Why it is refused; undefined if it is accepted.
    */
   findDialledPeerProblem(
-    certificate: Uint8Array | undefined,
+    certificate: Uint8Array,
     error: (Error & { readonly code?: string }) | null | undefined,
     { host, address }: Dialled,
   ): string | undefined {
-    if (certificate === undefined) return noHandshake;
     if (error && error.code !== otherName) return describeInvalidCertificate(certificate, error);
     if (!this.#options.config.checksNames) return undefined;
     const shown = new X509Certificate(certificate);

@@ -1,9 +1,15 @@
 import { isIP } from "node:net";
+import { describeBug } from "../../base/assert.ts";
+import type { PeerCertificate } from "../../base/network.ts";
 import { type RawSocket, socketHandlers } from "../network/bun_socket.ts";
 import type { FailedHandshakes } from "./failed_handshakes.ts";
 import type { Dialled, PeerNames } from "./peer_names.ts";
 import { makePendingSocketHandlers, readPeerCertificate, upgradeToTls } from "./tls_gate.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
+import { judgeSafely, makeVerdict } from "./verdict.ts";
+
+/** Why a connection ended before the other server showed a certificate. */
+const noHandshake = "no TLS handshake; does that server speak TLS (sslQuorum, portUnification)?";
 
 /**
  * This server's certificate, and the checks of the other server's, for connections that this server makes.
@@ -16,7 +22,7 @@ export interface DialTls {
 
 /** Callbacks for the result of a handshake. Exactly one of them is called, once. */
 export interface DialEnd {
-  done(tls: RawSocket): void;
+  done(tls: RawSocket, certificate: PeerCertificate | undefined): void;
   failed(reason: string): void;
 }
 
@@ -26,39 +32,41 @@ export function dialSecurely(
   { identity, peers, failures, host, address }: Dialled & DialTls,
   end: DialEnd,
 ): void {
+  let socket = raw;
   let isOver = false;
   const fail = (reason: string) => {
     if (isOver) return;
     isOver = true;
     end.failed(reason);
-    tls.terminate();
+    socket.terminate();
   };
-  const tls = upgradeToTls(raw, {
-    tls: {
-      ...identity.options,
-      // The other server may choose its certificate by this name (SNI). An IP address is not allowed here.
-      ...(isIP(host) === 0 ? { serverName: host } : {}),
-      rejectUnauthorized: false,
-    },
-    data: makePendingSocketHandlers(
-      () => {},
-      () => fail(peers.findDialledPeerProblem(undefined, null, { host, address })!),
-    ),
-    socket: {
-      ...socketHandlers,
-      handshake(socket: RawSocket, _success: boolean, error: Error | null) {
-        const certificate = readPeerCertificate(socket);
-        const problem = peers.findDialledPeerProblem(certificate, error, { host, address });
-        if (problem !== undefined) {
-          // Without a certificate, the other server may just have stopped.
-          if (certificate === undefined) return fail(problem);
-          const reason = problem + identity.explainSharedNames(error);
-          failures.record(address, reason);
-          return fail(reason);
-        }
-        isOver = true;
-        end.done(socket);
+  const onHandshake = (tls: RawSocket, _success: boolean, error: Error | null) => {
+    const { problem, certificate } = judgeSafely(() => {
+      const shown = readPeerCertificate(tls);
+      if (shown === undefined) return { problem: noHandshake };
+      const found = peers.findDialledPeerProblem(shown, error, { host, address });
+      return makeVerdict(shown, found && found + identity.explainSharedNames(error));
+    });
+    if (problem !== undefined) {
+      // Without a certificate, the other server may just have stopped.
+      if (problem !== noHandshake) failures.record(address, problem);
+      return fail(problem);
+    }
+    isOver = true;
+    end.done(tls, certificate);
+  };
+  try {
+    socket = upgradeToTls(raw, {
+      tls: {
+        ...identity.options,
+        // The other server may choose its certificate by this name (SNI). An IP address is not allowed here.
+        ...(isIP(host) === 0 ? { serverName: host } : {}),
+        rejectUnauthorized: false,
       },
-    },
-  });
+      data: makePendingSocketHandlers(() => {}, () => fail(noHandshake)),
+      socket: { ...socketHandlers, handshake: onHandshake },
+    });
+  } catch (error) {
+    fail(describeBug(error));
+  }
 }

@@ -1,4 +1,5 @@
 import { logTexts } from "../../admin/log_texts.ts";
+import { describeBug } from "../../base/assert.ts";
 import type { Logger } from "../../base/log.ts";
 import type { HandshakeCounts, Socket, SocketEvents, TlsUse } from "../../base/network.ts";
 import { isProbe } from "../../protocol/port_probe.ts";
@@ -10,6 +11,7 @@ import type { FailedHandshakes } from "./failed_handshakes.ts";
 import type { PeerNames } from "./peer_names.ts";
 import { PendingHandshakes } from "./pending_handshakes.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
+import { judgeSafely, makeVerdict, type Verdict } from "./verdict.ts";
 
 /** The other side must finish its handshake in this time, in ms. */
 const handshakeMs = 10_000;
@@ -148,9 +150,7 @@ export class TlsGate {
       const waiting = makePendingSocketHandlers((bytes) => early.onData(bytes), onEnd);
       const onHandshake = (socket: RawSocket, _success: boolean, error: NodeJS.ErrnoException | null) => {
         if (error?.code === "ECONNRESET") return onEnd();
-        const certificate = readPeerCertificate(socket);
-        isQuiet &&= certificate === undefined;
-        const judge = (problem: string | undefined) => {
+        const obey = ({ problem, certificate }: Verdict) => {
           if (!this.#pending.has(handshake)) return;
           if (problem !== undefined) return refuse(problem, true);
           done();
@@ -163,24 +163,34 @@ export class TlsGate {
             return opened;
           });
         };
-        // Without `clientAuth=need` a caller may have no certificate.
-        const problem = identity.findPeerProblem(this.#other, certificate, error) ??
-          (certificate && this.#findCallerProblem(certificate, address));
-        if (!(problem instanceof Promise)) return judge(problem);
-        // A client may end its half after a four-letter word, and still wait for the answer.
-        if (peers === undefined) waiting.onRawEnd = () => early.onEnd();
-        void problem.then(async (found) => {
-          if (found === undefined) await early.catchUp();
-          judge(found);
+        const verdict = judgeSafely(() => {
+          const certificate = readPeerCertificate(socket);
+          isQuiet &&= certificate === undefined;
+          // Without `clientAuth=need` a caller may have no certificate.
+          const problem = identity.findPeerProblem(this.#other, certificate, error) ??
+            (certificate && this.#findCallerProblem(certificate, address));
+          if (!(problem instanceof Promise)) return makeVerdict(certificate, problem);
+          // A client may end its half after a four-letter word, and still wait for the answer.
+          if (peers === undefined) waiting.onRawEnd = () => early.onEnd();
+          return problem.then(async (found) => {
+            if (found === undefined) await early.catchUp();
+            return makeVerdict(certificate, found);
+          });
         });
+        if (verdict instanceof Promise) void verdict.then(obey);
+        else obey(verdict);
       };
-      tls = upgradeToTls(raw, {
-        tls: identity.options,
-        isServer: true,
-        initialData,
-        data: waiting,
-        socket: { ...socketHandlers, handshake: onHandshake },
-      });
+      try {
+        tls = upgradeToTls(raw, {
+          tls: identity.options,
+          isServer: true,
+          initialData,
+          data: waiting,
+          socket: { ...socketHandlers, handshake: onHandshake },
+        });
+      } catch (error) {
+        refuse(describeBug(error), true);
+      }
     };
   }
 

@@ -9,7 +9,7 @@ import { isTls13Suite, type StoreFile, type TlsSettings } from "../../config/tls
 import { toOpenSslCipherName } from "../../tls/cipher_suites.ts";
 import { describeTlsError } from "../../tls/library_error.ts";
 import { readStore } from "../../tls/read_store.ts";
-import { hasAuthorityKeyId, readSubject } from "../../tls/certificate.ts";
+import { hasAuthorityKeyId } from "../../tls/certificate.ts";
 import { isRevoked, readRevocationLists, type RevocationList } from "../../tls/revocation_list.ts";
 import { type Store, StoreError } from "../../tls/store.ts";
 import type { BunSocket } from "../network/bun_socket.ts";
@@ -105,7 +105,7 @@ export class TlsIdentity {
       const certificate = connection.certificate!;
       if (!isRevoked(certificate, this.#revoked)) continue;
       connections++;
-      names.add(readSubject(certificate));
+      names.add(certificate.subject);
       connection.destroy();
     }
     if (connections === 0) return;

@@ -1,6 +1,5 @@
 /** An id stands only for itself: not for one that is longer, shorter or in another case. */
 import { expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
 import { Access } from "../../../src/auth/access.ts";
 import { DigestAuth } from "../../../src/auth/digest_auth.ts";
 import { EnsembleAuth } from "../../../src/auth/ensemble_auth.ts";
@@ -11,8 +10,7 @@ import { seededRandom } from "../../../src/base/random.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { Counter } from "../../../src/metrics/counter.ts";
 import { type AuthId, Perms } from "../../../src/protocol/acl.ts";
-import { parsePemBlocks } from "../../../src/tls/pem.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { locateStore, readPeerFrom } from "../../kit/tls_stores.ts";
 import { utf8 } from "../../kit/txns.ts";
 
 const makeDigestAuth = (superDigest: string | null) =>
@@ -62,7 +60,7 @@ test.each([
 });
 
 test("no id that is similar to the super user's makes a client the super user", () => {
-  const certificate = parsePemBlocks(readFileSync(locateStore("client.pem"), "utf8")).at(-1)!.der;
+  const certificate = readPeerFrom(locateStore("client.pem"));
   expectOnly(
     "CN=cli,O=Zoon",
     (id) => isSuper(new X509Auth(id).authenticate(new Uint8Array(), "", certificate)),

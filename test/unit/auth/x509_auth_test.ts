@@ -1,14 +1,12 @@
 import { describe, expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
 import { Access } from "../../../src/auth/access.ts";
 import { IpAuth } from "../../../src/auth/ip_auth.ts";
 import { X509Auth } from "../../../src/auth/x509_auth.ts";
 import { Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
-import { parsePemBlocks } from "../../../src/tls/pem.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { locateStore, readPeerFrom } from "../../kit/tls_stores.ts";
 
-const certificate = parsePemBlocks(readFileSync(locateStore("client.pem"), "utf8")).at(-1)!.der;
+const certificate = readPeerFrom(locateStore("client.pem"));
 const subject = "CN=cli,O=Zoon";
 const access = new Access([new IpAuth(), new X509Auth(undefined)], false);
 const aclFor = (id: string) => [{ perms: Perms.read, scheme: "x509", id }];

@@ -5,7 +5,6 @@ import { BunNetwork, type BunNetworkOptions, filesReserved } from "../../../src/
 import { BunSocket, type RawEvents, type RawSocket } from "../../../src/io/network/bun_socket.ts";
 import * as systemNames from "../../../src/io/network/system_names.ts";
 import * as tlsDial from "../../../src/io/tls/tls_dial.ts";
-import * as tlsGate from "../../../src/io/tls/tls_gate.ts";
 import { failure } from "../../kit/failure.ts";
 
 type Handlers = Bun.SocketHandler<RawEvents>;
@@ -92,10 +91,9 @@ describe("a dial with TLS", () => {
   });
 
   test("that succeeds has the peer's certificate, and is closed if that is revoked", async () => {
-    const certificate = Uint8Array.of(1);
-    spyOn(tlsGate, "readPeerCertificate").mockReturnValue(certificate);
+    const certificate = { subject: "CN=zk2", issuer: "CN=CA", serial: "1" };
     const { dialed, isArmed, watch, end } = await beginHandshake();
-    end.done(makeRawSocket());
+    end.done(makeRawSocket(), certificate);
     expect(isArmed()).toBe(false);
     jest.useRealTimers();
     expect(await dialed).toBe(watch.mock.calls[0][0]);

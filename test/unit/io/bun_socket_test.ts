@@ -341,7 +341,7 @@ test("a connection is counted and tracked only while it is open", () => {
 });
 
 test("a connection knows its peer's address, port and certificate", () => {
-  const certificate = patterned(3);
+  const certificate = { subject: "CN=ada", issuer: "CN=CA", serial: "1" };
   expect(new BunSocket({} as RawSocket, "::ffff:10.0.0.1", 4000, { certificate, isClient: true }))
     .toMatchObject({ remoteAddress: "10.0.0.1", remotePort: 4000, certificate });
 });

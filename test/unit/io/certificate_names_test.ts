@@ -3,10 +3,22 @@ import { expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import {
   allowsKeyUsage,
+  formatIssuer,
+  formatNames,
+  formatSubject,
   hasNameResolvingTo,
+  listDnsNames,
   matchesHost,
   Usage,
 } from "../../../src/io/tls/certificate_names.ts";
+import {
+  alternativeNames,
+  buildCertificate,
+  dnsName,
+  ipAddress,
+  sequence,
+  uri,
+} from "../../kit/raw_certificate.ts";
 
 // Loaded last, as it needs the first import.
 const { Authority } = await import("../../../cli/lib/server_files/authority.ts");
@@ -47,4 +59,24 @@ test.each([
   ["client", [Usage.clientAuth], false],
 ])("a certificate with the usage %s (%j) is for servers: %p", (_, keyUsage, isAllowed) => {
   expect(allowsKeyUsage({ keyUsage } as X509Certificate, Usage.serverAuth)).toBe(isAllowed);
+});
+
+const withoutSubject = (...extensions: Uint8Array[]) =>
+  new X509Certificate(buildCertificate({ subject: sequence(), extensions }).raw);
+
+test("a certificate without a subject is named by its alternative names, if it has any", () => {
+  const read = (certificate: X509Certificate) =>
+    [formatSubject, formatNames, formatIssuer, listDnsNames].map((format) => format(certificate));
+  expect(read(withoutSubject())).toEqual(["(no name)", "(no name)", "(no name)", []]);
+  const names = "URI:spiffe://test/pod, pod.test";
+  expect(read(withoutSubject(alternativeNames(uri("spiffe://test/pod"), dnsName("pod.test")))))
+    .toEqual([names, names, "(no name)", ["pod.test"]]);
+});
+
+test("the zone of an IPv6 address is no part of the comparison", () => {
+  const certificate = withoutSubject(alternativeNames(ipAddress(0xfe, 0x80, ...Array(13).fill(0), 1)));
+  expect(["fe80::1%eth0", "fe80::2%eth0"].map((host) => matchesHost(certificate, host))).toEqual([
+    true,
+    false,
+  ]);
 });

@@ -104,7 +104,11 @@ describe("a server that is cut off", () => {
 });
 
 describe("a connection", () => {
-  const peer = { remoteAddress: "10.0.0.2", remotePort: 4000, certificate: Uint8Array.of(1) };
+  const peer = {
+    remoteAddress: "10.0.0.2",
+    remotePort: 4000,
+    certificate: { subject: "CN=zk2", issuer: "CN=CA", serial: "1" },
+  };
 
   /**
    * Plays calls on an accepted connection: `cut`, `heal`, the owner's calls, and the network's events.

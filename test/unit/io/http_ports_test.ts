@@ -4,7 +4,6 @@ import { AdminService } from "../../../src/admin/http/admin_service.ts";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import { HttpPorts } from "../../../src/io/network/http_ports.ts";
 import { SystemClock } from "../../../src/io/system_clock.ts";
-import { readSubject } from "../../../src/tls/certificate.ts";
 import { load } from "../../kit/load_config.ts";
 import { locateStore } from "../../kit/tls_stores.ts";
 
@@ -27,7 +26,7 @@ test.each([
     };
     using undo = new DisposableStack();
     undo.use(spyOn(AdminService.prototype, "answer")).mockImplementation(({ certificate }, done) =>
-      done({ status: 200, headers: {}, body: certificate ? readSubject(certificate) : "nobody" })
+      done({ status: 200, headers: {}, body: certificate?.subject ?? "nobody" })
     );
     let address: unknown;
     const logger = { ...silentLogger, info: (_: string, fields?: LogFields) => address = fields?.address };

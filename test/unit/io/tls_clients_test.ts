@@ -1,6 +1,5 @@
 /** Clients that are refused although their certificate is valid: it is revoked, or for another machine. */
 import { beforeAll, expect, test } from "bun:test";
-import { X509Certificate } from "node:crypto";
 import { slowTest } from "../../kit/quick_run.ts";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,6 +10,7 @@ import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
+import { readPeerFrom } from "../../kit/tls_stores.ts";
 import { until } from "../../kit/wait.ts";
 
 const terms = { days: 40, renew: false };
@@ -100,7 +100,7 @@ test("a connection ends if its certificate was revoked during the handshake", ()
   const closed: string[] = [];
   for (const name of ["ada", "bob"]) {
     const connection = {
-      certificate: new X509Certificate(readFileSync(pathOf(name))).raw,
+      certificate: readPeerFrom(pathOf(name)),
       trackIn: (open: Set<unknown>) => void open.add(connection),
       destroy: () => closed.push(name),
     };

@@ -18,7 +18,6 @@ import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { TlsGate, type TlsGateOptions } from "../../../src/io/tls/tls_gate.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { probeName } from "../../../src/protocol/port_probe.ts";
-import { readSubject } from "../../../src/tls/certificate.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 import { until } from "../../kit/wait.ts";
@@ -64,7 +63,7 @@ async function serveEcho(config: TlsConfig, use: TlsUse = "required", peers?: Tl
     "127.0.0.1",
     0,
     (socket) => {
-      served.push(socket.certificate && readSubject(socket.certificate));
+      served.push(socket.certificate?.subject);
       const onData = (bytes: Uint8Array) => {
         if (socket.hasPeerEnded) late.push(Buffer.from(bytes).toString());
         socket.write(bytes);

@@ -1,14 +1,15 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { concatBytes } from "../../../src/base/bytes.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { isCertificateSubject } from "../../../src/base/subject.ts";
-import { readSubject } from "../../../src/tls/certificate.ts";
+import { readCertificate } from "../../../src/tls/certificate.ts";
 import { DerError, Tag } from "../../../src/tls/der.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { countCases, slowTest } from "../../kit/quick_run.ts";
+import { buildCertificate, der, makeName } from "../../kit/raw_certificate.ts";
 import { locateStore } from "../../kit/tls_stores.ts";
 
+const readSubject = (der: Uint8Array) => readCertificate(der).subject;
 const derOf = (name: string) => parsePemBlocks(readFileSync(locateStore(name), "utf8")).at(-1)!.der;
 
 describe("the subject of a certificate", () => {
@@ -18,6 +19,20 @@ describe("the subject of a certificate", () => {
       String.raw`CN=Ada  Lovelace\;\<x\>\\y,1.2.840.113549.1.9.1=#160f616461406578616d706c652e6f7267,` +
         String.raw`OU=\#second,OU=a/b+UID=u1,O=Foo\, Inc. \"x\",` + "L=Müñchen,C=DE",
     );
+  });
+
+  test("may be empty, or have an attribute with numbers of any size, up to Java's limit", () => {
+    const read = (...ids: string[]) =>
+      readSubject(
+        buildCertificate({ subject: makeName(...ids.map((id) => [id, der(Tag.utf8String, "a")] as const)) })
+          .raw,
+      );
+    expect(read()).toBe("");
+    for (const id of ["2.25.329800735698586629295641978511506172918", "2.18446744073709551616.1", "1.39.0"]) {
+      expect(read(id)).toBe(`${id}=#0c0161`);
+    }
+    expect(read(`1.2${".1".repeat(4095)}`)).toEndWith(".1=#0c0161");
+    expect(() => read(`1.2${".1".repeat(4096)}`)).toThrow(DerError);
   });
 
   test("is refused, never half read, if the certificate is cut off", () => {
@@ -89,17 +104,3 @@ test("a PEM file with many beginnings and no end is read only once", () => {
   expect(parsePemBlocks(text.repeat(100_000))).toEqual([]);
   expect(parsePemBlocks(`${text.repeat(100_000)}-----END CERTIFICATE-----`)).toHaveLength(1);
 });
-
-/** @returns A value of DER with these parts as its content. */
-function der(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
-  const content = parts.reduce((sum, part) => sum + part.length, 0);
-  const size = content < 0x80 ? [] : bigEndian(content);
-  const head = [tag, ...(size.length === 0 ? [content] : [0x80 | size.length, ...size])];
-  return concatBytes([Uint8Array.from(head), ...parts]);
-}
-
-function bigEndian(number: number): number[] {
-  const bytes: number[] = [];
-  for (let left = number; left > 0; left = Math.floor(left / 256)) bytes.unshift(left % 256);
-  return bytes;
-}

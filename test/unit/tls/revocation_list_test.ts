@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "bun:test";
 import { toPem } from "../../../src/tls/pem.ts";
+import { readCertificate } from "../../../src/tls/certificate.ts";
 import { isRevoked, readRevocationLists } from "../../../src/tls/revocation_list.ts";
 import { locateStore } from "../../kit/tls_stores.ts";
 
@@ -63,7 +64,7 @@ test("isRevoked() finds a certificate by its serial number, in the list of its o
   );
   const dueAt = new Date("2050-01-01T00:00:00Z");
   const isIn = async (name: string, ...serials: string[]) =>
-    isRevoked(new Uint8Array(raw), readRevocationLists(await listUntil(dueAt, name, serials)));
+    isRevoked(readCertificate(raw), readRevocationLists(await listUntil(dueAt, name, serials)));
   expect(await isIn(issuer, "01", serialNumber, "02")).toBe(true);
   expect(await isIn(issuer, "01")).toBe(false);
   expect(await isIn(issuer)).toBe(false);

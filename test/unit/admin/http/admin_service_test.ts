@@ -1,6 +1,4 @@
 import { describe, expect, mock, test } from "bun:test";
-import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { Counter } from "../../../../src/metrics/counter.ts";
 import { SnapshotCommand, type SnapshotCommandHost } from "../../../../src/admin/http/snapshot_command.ts";
 import {
@@ -21,7 +19,7 @@ import { load } from "../../../kit/load_config.ts";
 import { MemoryDisk } from "../../../kit/memory_disk.ts";
 import { environmentWithDisk, stopOn } from "../../../kit/server_environment.ts";
 import { statusOf } from "../../../kit/status.ts";
-import { locateStore } from "../../../kit/tls_stores.ts";
+import { locateStore, readPeerFrom } from "../../../kit/tls_stores.ts";
 
 interface Question {
   readonly path: string;
@@ -324,7 +322,7 @@ test("a server knows its super user by password or by certificate, also without 
   const disk = new MemoryDisk();
   const server = await startServer(load({ cfg }).config, environmentWithDisk(disk));
   const shed = async (authorization: string, store?: string) => {
-    const certificate = store ? new X509Certificate(readFileSync(locateStore(store))).raw : undefined;
+    const certificate = store ? readPeerFrom(locateStore(store)) : undefined;
     const { body } = Response.json({ percentage: 5 });
     return (await shedConnections(server.admin.shedding, { authorization, certificate }, body)).status;
   };
