@@ -53,9 +53,8 @@ export function formatHeadline(performance: string): string {
   return `<!-- deno-fmt-ignore -->
 ${tableText(["", "Zoon", `Apache ${apache}`, "ratio"], figures)}
 
-The _ratio_ is Zoon's figure divided by Apache's. For reads and writes per second, Zoon is better if the ratio is above 1.
-For memory and times, Zoon is better if the ratio is below 1. Each column is the median of several rounds, and each round has its own
-ratio. So the ratio can differ from the quotient of the two figures beside it.
+The _ratio_ is Zoon's figure divided by Apache's; it is the median of several rounds, so it can differ from the quotient of the figures shown.
+A _tie_ means that neither was clearly ahead in every round.
 
 Measured with ${zoon} on ${cores}. For reads and writes per second, three servers and all clients share those cores.
 A _pipelined_ client keeps 32 requests in flight. The other clients wait for each reply. On the _slow disk_, each fsync takes 2 ms longer.

@@ -2,6 +2,9 @@
 import { formatMarkdownTable } from "../cli/bench/report/formats.ts";
 import type { Spread } from "../cli/bench/statistics.ts";
 
+/** Significant digits of a number. A second run would not repeat a third. */
+const digits = 2;
+
 /** A table; the first column is text, the others are numbers. */
 export function tableText(
   head: readonly string[],
@@ -14,14 +17,23 @@ export function tableText(
     );
 }
 
-/** @returns A number with two significant digits. A second run would not repeat a third. */
 export function numberText(value: number | null): string {
   if (value === null || Number.isNaN(value)) return "-";
-  return value.toLocaleString("en", { minimumSignificantDigits: 2, maximumSignificantDigits: 2 });
+  return value.toLocaleString("en", { minimumSignificantDigits: digits, maximumSignificantDigits: digits });
 }
 
-/** @returns The median with its unit, and in parentheses the least and the most if they differ. */
-export function spreadText({ median, min, max }: Spread, unit = ""): string {
-  const [middle, least, most] = [median, min, max].map(numberText);
-  return `${middle}${unit}${least === most ? "" : ` (${least} to ${most})`}`;
+/** @returns The median of ratios, and in parentheses their range. */
+export function ratioText(ratios: Spread): string {
+  return appendRange(`${numberText(ratios.median)}×`, ratios);
+}
+
+/** Like {@link ratioText}, but with "tie" for the median if the range, as it is printed, includes 1. */
+export function ratioOrTieText(ratios: Spread): string {
+  const [least, most] = [ratios.min, ratios.max].map((ratio) => Number(ratio.toPrecision(digits)));
+  return least <= 1 && most >= 1 ? appendRange("tie", ratios) : ratioText(ratios);
+}
+
+function appendRange(text: string, { min, max }: Spread): string {
+  const [least, most] = [min, max].map(numberText);
+  return least === most ? text : `${text} (${least} to ${most})`;
 }

@@ -29,7 +29,7 @@ export async function watchesText(rig: Rig): Promise<string> {
   }
   return `${watchers} other sessions hold ${numberText(watchers * watchesEach)} watches, each of ` +
     `another path, and none fires; 50 connections, 8 in flight. Medians of ${rounds} alternating rounds.\n\n` +
-    ratioTable("without", rows, "with watches");
+    ratioTable("without", rows, { own: "with watches" });
 }
 
 const workerLoads = {

@@ -1,7 +1,7 @@
 /** The table of Zoon compared with another product or build. */
 import type { Result } from "../cli/bench/result.ts";
 import { computeSpread, medianOf } from "../cli/bench/statistics.ts";
-import { numberText, spreadText, tableText } from "./markdown.ts";
+import { numberText, ratioOrTieText, tableText } from "./markdown.ts";
 
 export interface Row {
   /** With its unit. */
@@ -39,19 +39,23 @@ export function hasRange({ values }: Row): boolean {
 }
 
 /** @returns Both medians, and their ratio. */
-export function ratioCells(row: Row): (string | number)[] {
+export function ratioCells(row: Row, formatRatio = ratioOrTieText): (string | number)[] {
   const [ours, theirs] = row.values;
   return [
     medianOf(ours),
-    ...theirs === undefined ? ["-", "-"] : [medianOf(theirs), spreadText(ratioOf(row), "×")],
+    ...theirs === undefined ? ["-", "-"] : [medianOf(theirs), formatRatio(ratioOf(row))],
   ];
 }
 
 /** @param other Name of the other side. @returns The table in Markdown, without columns that are empty. */
-export function ratioTable(other: string, rows: readonly Row[], own = "Zoon"): string {
+export function ratioTable(
+  other: string,
+  rows: readonly Row[],
+  { own = "Zoon", formatRatio = ratioOrTieText } = {},
+): string {
   const cells = rows.map((
     row,
-  ) => [row.measure, ...ratioCells(row), row.cpuRatio ? `${numberText(row.cpuRatio)}×` : "-"]);
+  ) => [row.measure, ...ratioCells(row, formatRatio), row.cpuRatio ? `${numberText(row.cpuRatio)}×` : "-"]);
   const filled = <T>(row: readonly T[]) =>
     row.filter((_, column) => cells.some((each) => each[column] !== "-"));
   return tableText(filled(["measure", own, other, "ratio", "by CPU time"]), cells.map(filled));

@@ -10,6 +10,7 @@ import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
 import { largeTreeRows, memoryRows } from "./large_tree.ts";
 import { against, alternate } from "./load.ts";
+import { ratioText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
 import { readyMs, start, startServer } from "./servers.ts";
 import { cpuUsOf, ratioTable, type Row } from "./ratio_table.ts";
@@ -76,7 +77,9 @@ await runBench("bench:released", options, async (rig) => {
     rows.push(...await memoryRows(rig, sides), ...await largeTreeRows(rig, sides, options.rounds));
   }
   if (rig.wants("failover")) rows.push(...await failoverRows(rig, sides, options));
-  return { pages: { "": `${rig.surroundings()}\n\n${ratioTable(options.release, rows)}` }, figures: rows };
+  // The range of so many rounds includes 1 even after a small loss, so "tie" would hide that loss.
+  const table = ratioTable(options.release, rows, { formatRatio: ratioText });
+  return { pages: { "": `${rig.surroundings()}\n\n${table}` }, figures: rows };
 });
 
 async function startRows(rig: Rig, binaries: readonly string[]): Promise<Row[]> {

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { ratioText } from "../../../bench/markdown.ts";
 import { rateRow, ratioTable } from "../../../bench/ratio_table.ts";
 import type { Result } from "../../../cli/bench/result.ts";
 
@@ -21,6 +22,12 @@ test("a row may lack the other side, and the ratio by CPU time", () => {
     "| memory, MB | 70 | 140 | 0.50× | - |",
     "| shell, ms | 60 | - | - | - |",
   ]);
+});
+
+test("a table says tie if neither side won every round, unless it asks for plain ratios", () => {
+  const rows = [{ measure: "sets", values: [[9, 11, 12], [10, 10, 10]] }];
+  expect(ratioTable("Apache", rows)).toEndWith("| tie (0.90 to 1.2) |");
+  expect(ratioTable("0.6.0", rows, { formatRatio: ratioText })).toEndWith("| 1.1× (0.90 to 1.2) |");
 });
 
 test("columns without a value are left out", () => {
