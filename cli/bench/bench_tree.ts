@@ -15,7 +15,8 @@ import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
 import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
-import { keyPath, listDirectories, needsKeys } from "./load/layout.ts";
+import { keyPath, listDirectories } from "./load/layout.ts";
+import { getOperation, needsKeys } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
 import type { Target } from "./target.ts";
@@ -109,9 +110,9 @@ export class BenchTree {
   /** Creates the znodes of the load. @throws {CliError} If creating fails or the signal aborts. */
   async fill(signal: AbortSignal, onProgress: (part: number) => void): Promise<void> {
     const { mix, keyCount, depth, valueBytesMin, valueBytesMax, seed } = this.#load;
-    const operations = new Set(mix.map(({ operation }) => operation));
+    const operations = mix.map(({ operation }) => operation);
     const directories = listDirectories(this.path, operations, this.#load);
-    const keys = [...Array(needsKeys(operations) ? keyCount : 0).keys()];
+    const keys = [...Array(operations.some(needsKeys) ? keyCount : 0).keys()];
     const random = seededRandom(seed);
     const bytes = new Uint8Array(valueBytesMax).map(() => random.uint32());
     const value = () =>
@@ -123,7 +124,7 @@ export class BenchTree {
       this.#written.add(bareBytes.create + path.length + (data?.length ?? 0));
       onProgress(++made / (directories.length + keys.length));
     };
-    const dataBytes = valueBytesMax * (operations.has("multi") ? 2 : 1);
+    const dataBytes = valueBytesMax * Math.max(...operations.map((name) => getOperation(name).values));
     try {
       await checkDataSize(client, null, dataBytes);
       await forEachPipelined(directories, walkRequestsMax, signal, create);

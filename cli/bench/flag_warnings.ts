@@ -1,6 +1,5 @@
 /** Warns about flags that probably do not do what the user meant. */
-import { needsKeys } from "./load/layout.ts";
-import { hasValues, type MixPart, mustRunAlone } from "./load/operations.ts";
+import { hasValues, type MixPart, mustRunAlone, needsKeys } from "./load/operations.ts";
 import { type BenchFlags, defineFlags } from "./options.ts";
 import { joinWords } from "./report/names.ts";
 
@@ -10,7 +9,7 @@ export function warnAboutUnusedFlags(flags: BenchFlags, mix: readonly MixPart[])
   const unused = {
     ...operations.some(mustRunAlone) && { "in-flight": inFlight?.some((count) => count > 1) },
     ...!operations.some(hasValues) && { "value-size": valueSize },
-    ...!needsKeys(new Set(operations)) && { keys, distribution, depth },
+    ...!operations.some(needsKeys) && { keys, distribution, depth },
   };
   return Object.entries(unused).filter(([, value]) => value).map(([flag]) =>
     `--${flag} has no effect on --mix ${operations.join()}.` +

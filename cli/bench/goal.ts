@@ -1,7 +1,7 @@
 /** Judges a round by a goal, and finds the highest rate that meets it. */
 import type { PhaseFigures } from "./fault_phases.ts";
 import { type Condition, rateMax } from "./flags.ts";
-import { isLock, isWrite, type OperationName } from "./load/operations.ts";
+import { getOperation, isWrite, type OperationName } from "./load/operations.ts";
 import type { Outcome } from "./outcome.ts";
 import { formatInteger, formatMilliseconds } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
@@ -103,9 +103,7 @@ function judgeLatency(outcome: Outcome, condition: Condition) {
 
 /** @returns `sets`, `exists requests` for an operation without a plural, or `requests` for several. */
 export function pluralizeOperations([operation, ...others]: readonly string[]): string {
-  if (others.length > 0) return "requests";
-  if (isLock(operation)) return "hand-overs";
-  return `${operation}${/^(exists|children|create-ephemeral|watch)$/.test(operation) ? " request" : ""}s`;
+  return others.length > 0 ? "requests" : getOperation(operation).plural;
 }
 
 /**

@@ -7,7 +7,7 @@
  *     /w                      the watched znode
  *     /l/…                    the znodes of a lock: see `lock_load.ts`
  */
-import { isLock, type OperationName } from "./operations.ts";
+import { getOperation, type OperationName } from "./operations.ts";
 
 const keysPerDirectory = 100;
 /** Maximum number of keys, since a key's path has seven digits. */
@@ -54,29 +54,25 @@ export function lockPath(root: string): string {
 /** @returns The directories that a load with these operations needs, parents before their children. */
 export function listDirectories(
   root: string,
-  operations: ReadonlySet<OperationName>,
+  operations: readonly OperationName[],
   { keyCount, depth }: { keyCount: number; depth: number },
 ): string[] {
   const paths: string[] = [];
-  if (needsKeys(operations)) {
+  const needed = new Set(operations.map((operation) => getOperation(operation).znodes));
+  if (needed.has("keys")) {
     for (let level = 0; level < depth; level++) paths.push(`${root}/k${"/0".repeat(level)}`);
     for (let key = 0; key < keyCount; key += keysPerDirectory) paths.push(keyDirectory(root, depth, key));
   }
   const created: ("c" | "e")[] = [];
-  if (operations.has("create") || operations.has("delete")) created.push("c");
-  if (operations.has("create-ephemeral")) created.push("e");
+  if (needed.has("created")) created.push("c");
+  if (needed.has("ephemeral")) created.push("e");
   for (const kind of created) {
     paths.push(`${root}/${kind}`);
     for (let at = 0; at < createDirectories; at++) paths.push(createdDirectoryPath(root, kind, at));
   }
-  if (operations.has("watch")) paths.push(watchedPath(root));
-  if ([...operations].some(isLock)) paths.push(lockPath(root));
+  if (needed.has("watched")) paths.push(watchedPath(root));
+  if (needed.has("lock")) paths.push(lockPath(root));
   return paths;
-}
-
-/** @returns True if a load with these operations reads or writes keys. */
-export function needsKeys(operations: ReadonlySet<string>): boolean {
-  return ["get", "exists", "children", "set", "multi"].some((each) => operations.has(each));
 }
 
 function padDigits(value: number, width: number): string {

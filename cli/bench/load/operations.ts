@@ -1,22 +1,51 @@
-/** Operations that can be mixed, in the order of the report. */
-const mixableOperations = [
-  "get",
-  "exists",
-  "children",
-  "set",
-  "create",
-  "delete",
-  "create-ephemeral",
-  "multi",
-  "sync",
-] as const;
+/** The operations of `--mix`. `docs/internals/adding.md` says what a new one needs. */
 
-/** Operations that cannot be mixed. */
-const loneOperations = ["watch", "connect", "lock", "herd-lock"] as const;
+export interface Operation {
+  /** The load that sends its requests. Only the operations of "mix" can be mixed: see `request_mix.ts`. */
+  readonly load: "mix" | "watch" | "connect" | "lock";
+  /** True if it is one request that changes the tree. */
+  readonly isWrite: boolean;
+  /** The znodes that are prepared for it: see `layout.ts`. */
+  readonly znodes: "keys" | "created" | "ephemeral" | "watched" | "lock" | null;
+  /** Number of values of `--value-size` in one request; 1 for a request that only needs such a znode. */
+  readonly values: number;
+  /** Its name in a sentence of the report. */
+  readonly plural: string;
+}
 
-export const operationNames = [...mixableOperations, ...loneOperations] as const;
+/** In the order of the report. */
+const operationTable = {
+  get: { load: "mix", isWrite: false, znodes: "keys", values: 1, plural: "gets" },
+  exists: { load: "mix", isWrite: false, znodes: "keys", values: 1, plural: "exists requests" },
+  children: { load: "mix", isWrite: false, znodes: "keys", values: 1, plural: "children requests" },
+  set: { load: "mix", isWrite: true, znodes: "keys", values: 1, plural: "sets" },
+  create: { load: "mix", isWrite: true, znodes: "created", values: 1, plural: "creates" },
+  delete: { load: "mix", isWrite: true, znodes: "created", values: 1, plural: "deletes" },
+  "create-ephemeral": {
+    load: "mix",
+    isWrite: true,
+    znodes: "ephemeral",
+    values: 1,
+    plural: "create-ephemeral requests",
+  },
+  multi: { load: "mix", isWrite: true, znodes: "keys", values: 2, plural: "multis" },
+  sync: { load: "mix", isWrite: false, znodes: null, values: 0, plural: "syncs" },
+  watch: { load: "watch", isWrite: false, znodes: "watched", values: 1, plural: "watch requests" },
+  connect: { load: "connect", isWrite: false, znodes: null, values: 0, plural: "connects" },
+  lock: { load: "lock", isWrite: false, znodes: "lock", values: 0, plural: "hand-overs" },
+  "herd-lock": { load: "lock", isWrite: false, znodes: "lock", values: 0, plural: "hand-overs" },
+} as const satisfies Record<string, Operation>;
 
-export type OperationName = (typeof operationNames)[number];
+export type OperationName = keyof typeof operationTable;
+
+export const operationNames = Object.keys(operationTable) as readonly OperationName[];
+
+/** @param name An unknown name counts as a read. A saved run can have any name. */
+export function getOperation(name: string): Operation {
+  return Object.hasOwn(operationTable, name)
+    ? operationTable[name as OperationName]
+    : { load: "mix", isWrite: false, znodes: null, values: 1, plural: `${name}s` };
+}
 
 /** Numeric tag of each operation: its index in `operationNames`. */
 export const tagOf = Object.fromEntries(operationNames.map((name, tag) => [name, tag])) as Readonly<
@@ -30,22 +59,14 @@ export interface MixPart {
   readonly weight: number;
 }
 
-const changing: ReadonlySet<OperationName> = new Set([
-  "set",
-  "create",
-  "delete",
-  "create-ephemeral",
-  "multi",
-]);
-
 /** @returns True if the operation changes the tree. */
-export function isWrite(operation: OperationName): boolean {
-  return changing.has(operation);
+export function isWrite(operation: string): boolean {
+  return getOperation(operation).isWrite;
 }
 
 /** @returns True if the operation waits for a txn to be logged: writes, locks, `watch` and `connect`. */
 export function causesFsyncs(operation: string): boolean {
-  return [...changing, ...loneOperations].some((each) => each === operation);
+  return isWrite(operation) || mustRunAlone(operation);
 }
 
 const writeTags = operationNames.map(isWrite);
@@ -86,16 +107,21 @@ export function parseMix(text: string): readonly MixPart[] | string {
 
 /** @returns True if the operation cannot be mixed with others. It then has one request in flight. */
 export function mustRunAlone(operation: string): boolean {
-  return loneOperations.some((lone) => lone === operation);
+  return getOperation(operation).load !== "mix";
 }
 
 /** @returns True if the znodes of the operation have values of `--value-size`. */
 export function hasValues(operation: string): boolean {
-  return operation !== "sync" && operation !== "connect" && !isLock(operation);
+  return getOperation(operation).values > 0;
 }
 
 export function isLock(operation: string): boolean {
-  return operation === "lock" || operation === "herd-lock";
+  return getOperation(operation).load === "lock";
+}
+
+/** @returns True if the operation reads or writes the znodes of `--keys`. */
+export function needsKeys(operation: string): boolean {
+  return getOperation(operation).znodes === "keys";
 }
 
 /** @returns A mix of get and set. @param ratio Share of gets, from 0 to 1. */

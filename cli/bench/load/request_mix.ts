@@ -6,7 +6,7 @@ import { writeMultiEnd, writeMultiHeader } from "../../../src/protocol/multi_hea
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { BenchConnection } from "./bench_connection.ts";
 import { type Ledger, noCounter, toCounterId } from "./ledger.ts";
-import { tagOf } from "./operations.ts";
+import { operationNames, tagOf } from "./operations.ts";
 import type { BenchPlan } from "./plan.ts";
 import { RequestFields } from "./request_fields.ts";
 
@@ -97,6 +97,8 @@ export class RequestMix {
           this.#delete(connection, "e", auxiliary, sentMs);
         }
         return this.#create(connection, "e", tag, sentMs);
+      default:
+        throw new Error(`RequestMix has no request for the operation ${operationNames[tag]}`);
     }
   }
 

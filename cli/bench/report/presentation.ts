@@ -2,8 +2,7 @@
 import { formatBytes, formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Method } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
-import { needsKeys } from "../load/layout.ts";
-import { causesFsyncs, hasValues, isLock, mustRunAlone } from "../load/operations.ts";
+import { causesFsyncs, hasValues, isLock, mustRunAlone, needsKeys } from "../load/operations.ts";
 import { lostConnectionsEnd, machineSaturated, notComplete, type Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
@@ -70,7 +69,7 @@ export function describeLoad(variants: readonly SavedRun[], figure: Method["figu
       "value-size",
       operations.some(hasValues) && `values of ${[...new Set(valueBytes)].join(" to ")} bytes`,
     ),
-    ...unless("keys", needsKeys(new Set(operations)) && `${keys} keys (${distribution})`),
+    ...unless("keys", operations.some(needsKeys) && `${keys} keys (${distribution})`),
   ].filter(Boolean).join("; ");
 }
 
