@@ -183,6 +183,10 @@ function mergeWorkerReports(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
     lostConnections: one.lostConnections + next.lostConnections,
     lostSessions: one.lostSessions + next.lostSessions,
     watchEvents: one.watchEvents + next.watchEvents,
+    lock: one.lock && next.lock && {
+      holders: Math.min(one.lock.holders, next.lock.holders),
+      firstWaits: one.lock.firstWaits + next.lock.firstWaits,
+    },
     problem: one.problem ?? next.problem,
   };
 }

@@ -49,6 +49,7 @@ const edges = Array.from({ length: 101 }, (_, step) => Math.round(16 * 2 ** (ste
 export const notComplete = "The run is not complete";
 export const lostConnectionsEnd = " lost.";
 export const machineSaturated = "This machine was saturated";
+export const lowWaitsEnd = "so the waits are too low.";
 
 export type Result = ReturnType<typeof buildResult> & OutageFigures;
 
@@ -103,6 +104,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   const remarks = [
     ...figures.problem === null ? [] : [`${notComplete}: ${figures.problem}.`],
     ...listServiceRemarks(outcome, all),
+    ...listLockRemarks(outcome, all),
     ...idle.map(({ server, problem }) =>
       problem ? `${server} received no load: ${problem}.` : `No request succeeded at ${server}.`
     ),
@@ -194,6 +196,23 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
   }
   if (expired > 0) remarks.push(`${formatCount(expired, "session")} expired.`);
   return remarks;
+}
+
+/**
+ * All connections ask for the lock when the load starts, so the waits grow until each has had it once. The
+ * percentiles lack the longest waits if the run ends before that. The median is too low if most waits are
+ * from that time.
+ */
+function listLockRemarks({ ends, load: { connections } }: Outcome, { done }: Tally): string[] {
+  const lock = ends[0]?.lock;
+  if (lock === undefined || done === 0 || connections === 1) return [];
+  if (lock.holders < connections) {
+    const [holders, all] = [lock.holders, connections].map(formatInteger);
+    return [`Only ${holders} of ${all} connections got the lock, ${lowWaitsEnd}`];
+  }
+  return lock.firstWaits > done / 2
+    ? [`Most waits were measured before each connection had got the lock once, ${lowWaitsEnd}`]
+    : [];
 }
 
 /** @returns Warnings about anything that disturbed the measurement, such as a stalled load generator. */

@@ -32,6 +32,8 @@ interface Contender {
   askedMs: number;
   /** The znode that the contender deletes to release the lock. */
   path: string;
+  /** True once the contender has got the lock, in the warm-up or after it. */
+  hasHeld: boolean;
 }
 
 /** Digits that a server appends to the name of a sequential znode. */
@@ -43,12 +45,14 @@ export class LockLoad extends Load implements ConnectionHost {
   readonly #isFair = this.#tag === tagOf.lock;
   readonly #directory = lockPath(this.plan.root);
   readonly #contenders: readonly Contender[] = this.addConnections(this).map((connection) => (
-    { connection, step: "sync", askedMs: Infinity, path: `${this.#directory}/lock` }
+    { connection, step: "sync", askedMs: Infinity, path: `${this.#directory}/lock`, hasHeld: false }
   ));
   #holder: Contender | null = null;
   #handedOverMs = 0;
   #record: Uint8Array = new Uint8Array(0);
   #watchEvents = 0;
+  /** Hand-overs after the warm-up: all, those that count, and those that count and ended a first wait. */
+  readonly #handOvers = { all: 0, counted: 0, first: 0 };
   #violation: string | null = null;
 
   /** Syncs after a reconnect: the new server may not have applied this session's earlier writes yet. */
@@ -104,7 +108,27 @@ export class LockLoad extends Load implements ConnectionHost {
     if (nowMs - this.#handedOverMs >= overdueMs + this.diskWaitMs) {
       for (const { askedMs } of this.#contenders) this.recordUnanswered(this.#tag, askedMs, nowMs);
     } else if (this.phase === "draining" && waitedMs > 0) this.counters.recordWait(this.#tag, waitedMs);
-    return { watchEvents: this.#watchEvents, ...this.#violation !== null && { problem: this.#violation } };
+    return {
+      watchEvents: this.#watchEvents * this.#countedShare,
+      lock: {
+        holders: this.#contenders.filter(({ hasHeld }) => hasHeld).length,
+        firstWaits: this.#handOvers.first,
+      },
+      ...this.#violation !== null && { problem: this.#violation },
+    };
+  }
+
+  protected override measureSpanMs(timedMs: number): number | undefined {
+    return this.share.ops === null ? undefined : timedMs * this.#countedShare;
+  }
+
+  /**
+   * `--ops` does not count the hand-overs to contenders that asked in the warm-up. So only this share of the
+   * time and of the watch events belongs to the hand-overs that count.
+   */
+  get #countedShare(): number {
+    const { all, counted } = this.#handOvers;
+    return counted === 0 ? 1 : counted / all;
   }
 
   /** Ends the contender's turn, and begins its next one if the run goes on. */
@@ -159,15 +183,25 @@ export class LockLoad extends Load implements ConnectionHost {
     this.#handedOverMs = nowMs;
     // Skip the count if the contender only rediscovered its znode after a lost connection.
     if (contender.askedMs !== Infinity) {
-      if (this.recordSuccess(this.#tag, contender.askedMs, nowMs)) {
-        this.served[contender.connection.serverIndex]++;
-      }
+      this.#countHandOver(contender, nowMs);
+      contender.hasHeld = true;
       contender.askedMs = Infinity;
       this.inFlight--;
     }
     // Stop at once: with `herd-lock`, serving all waiting contenders could take minutes.
     if (this.phase === "draining") return this.stop();
     this.#send(contender, "hold", OpCode.getData, contender.path, (writer) => writer.bool(false));
+  }
+
+  #countHandOver({ connection, askedMs, hasHeld }: Contender, nowMs: number): void {
+    const isCounted = this.recordSuccess(this.#tag, askedMs, nowMs);
+    if (!this.isCounting) return;
+    this.#handOvers.all++;
+    // A hand-over that does not count is still no outage.
+    if (!isCounted) return this.silences.addSuccess(askedMs, nowMs);
+    this.served[connection.serverIndex]++;
+    this.#handOvers.counted++;
+    if (!hasHeld) this.#handOvers.first++;
   }
 
   #release(contender: Contender): void {

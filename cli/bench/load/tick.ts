@@ -53,6 +53,13 @@ export interface WorkerEnd {
   readonly lostSessions: number;
   /** Number of watch events. Only lock loads count them. */
   readonly watchEvents: number;
+  /** Only from lock loads. */
+  readonly lock?: {
+    /** Connections that got the lock at least once, in the warm-up or after it. */
+    readonly holders: number;
+    /** Measured waits that were the first of their connection. */
+    readonly firstWaits: number;
+  };
   /** The first number that no connection has used in the name of a znode. */
   readonly nextNumber: number;
   /** The ledger of writes; null unless the plan asks for it. */

@@ -23,7 +23,7 @@ import { appendVerb, joinWords } from "./names.ts";
 import { formatErrorCounts, formatInteger, formatMilliseconds, formatPercent } from "./numbers.ts";
 import { describeLength, type Line, type Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
-import { suggestLongerRun, warnAboutShortRounds } from "./round_advice.ts";
+import { adviseOnLowWaits, suggestLongerRun, warnAboutShortRounds } from "./round_advice.ts";
 
 const styles = { "pass": "green", "fail": "red", "cannot tell": "yellow", "stopped": "yellow" } as const;
 /** An interval that is wider than this factor on each side may hide that a variant is 20 % slower. */
@@ -65,7 +65,11 @@ export function buildAnswer(
   );
   const details: Line[][] = [
     report ? describeFaults(report, sides) : [],
-    [...warnAboutShortRounds(sides, method), ...describeCaveats(sides, verdicts, method)].map((text) => ({
+    [
+      ...warnAboutShortRounds(sides, method),
+      ...adviseOnLowWaits(sides),
+      ...describeCaveats(sides, verdicts, method),
+    ].map((text) => ({
       style: "yellow",
       text,
     })),

@@ -1,6 +1,7 @@
 /** Advises on the number of rounds, and on their warm-up. */
 import type { Method, Side } from "../comparison.ts";
 import { mustRunAlone } from "../load/operations.ts";
+import { lowWaitsEnd } from "../result.ts";
 import { maxOf, meanOf } from "../statistics.ts";
 import { measureDiskBoundWrite } from "./bottleneck.ts";
 import { joinWords, nameProduct } from "./names.ts";
@@ -14,6 +15,8 @@ const fsyncsUntilBatched = 28;
 const batchWritesMax = 256;
 /** If this share of a round runs at half the rate, its rate is a sixth too low. */
 const unbatchedShareMax = 1 / 3;
+/** An advised warm-up allows for hand-overs that are this much slower than the measured ones. */
+const handOverMargin = 1.2;
 
 /** @returns A warning if much of each round was over before Zoon batched the writes of its new sessions. */
 export function warnAboutShortRounds(sides: readonly Side[], method: Method): string[] {
@@ -31,6 +34,27 @@ export function warnAboutShortRounds(sides: readonly Side[], method: Method): st
   return [
     `${subject} too short for Zoon to batch the writes of new sessions, so the rate${some} is too low. ` +
     `Measure with ${rounds}--warmup ${formatWholeSeconds(findLongestBatchingMs(sides, method))}.`,
+  ];
+}
+
+/** @returns The warm-up in which each connection gets the lock, if a remark calls the waits too low. */
+export function adviseOnLowWaits(sides: readonly Side[]): string[] {
+  const low = sides.filter(({ stopped, total, results }) =>
+    !stopped && total.all.opsPerSecond > 0 &&
+    [total, ...results].some(({ remarks }) => remarks?.some((text) => text.endsWith(lowWaitsEnd)))
+  );
+  if (low.length === 0) return [];
+  if ("herd-lock" in low[0].parameters.mix) {
+    return ["herd-lock has no queue, so even in a long run a connection may never get the lock."];
+  }
+  const queueMs = maxOf(
+    low.map(({ parameters, total }) => 1000 * parameters.connections / total.all.opsPerSecond),
+  );
+  // After such a warm-up the cause is another one, such as a server that was down.
+  if (low.every(({ warmUpsMs = [] }) => maxOf(warmUpsMs) >= handOverMargin * queueMs)) return [];
+  const warmUp = formatWholeSeconds(handOverMargin * queueMs);
+  return [
+    `To get the true waits, measure with --warmup ${warmUp}: each connection then gets the lock in the warm-up.`,
   ];
 }
 

@@ -56,7 +56,7 @@ export async function runVirtually(words: string, servers: readonly VirtualServe
     return outcome;
   });
   const { code, out, err } = await runInVirtualTime(`-s ${serverA} --seed 1 --json ${words}`);
-  return { code, err, report: JSON.parse(out) as Report, rounds, znodes };
+  return { code, err, report: JSON.parse(out) as Report & { answer: string[] }, rounds, znodes };
 }
 
 /** A worker of `--workers` runs in this process, since no other process has its virtual time. */

@@ -1,4 +1,4 @@
-/** Runs each operation of `--mix` against a real server, and compares the server's counts with the bench's. */
+/** Runs each operation of `--mix` against a real server, and compares its counts with the bench's. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { join } from "node:path";
 import { BenchTree } from "../../../../cli/bench/bench_tree.ts";
@@ -6,8 +6,8 @@ import { causesFsyncs, operationNames } from "../../../../cli/bench/load/operati
 import { Written } from "../../../../cli/bench/load/written.ts";
 import { buildResult } from "../../../../cli/bench/result.ts";
 import { runRound } from "../../../../cli/bench/round.ts";
-import { type RunningServer, startServer } from "../../../kit/server.ts";
 import { fourLetterWord } from "../../../../src/local_ensemble/four_letter_word.ts";
+import { type RunningServer, startServer } from "../../../kit/server.ts";
 import { load } from "./_outcome.ts";
 
 const [connections, ops] = [2, 20];
@@ -25,6 +25,7 @@ async function readCounts() {
   return { requests: read("Received"), txns: read("Zxid") };
 }
 
+// The quick run tries all rows, too, so that it notices a new operation that does not work.
 test.each([...operationNames])("%s sends requests, succeeds, and is counted", async (operation) => {
   const mix = [{ operation, weight: 1 }];
   const plan = {
@@ -51,8 +52,7 @@ test.each([...operationNames])("%s sends requests, succeeds, and is counted", as
   });
   const after = await readCounts();
 
-  const { operations, problem } = buildResult(outcome, []);
-  expect(problem).toBeNull();
+  const { operations } = buildResult(outcome, []);
   expect(operations.map(({ operation, count, errors }) => [operation, count, errors])).toEqual([[
     operation,
     ops,

@@ -56,7 +56,7 @@ describe("the fields of requests", () => {
 
 describe("the layout", () => {
   test("every key's and every created znode's parent is made before it", () => {
-    const made = listDirectories(root, new Set(["get", "create", "create-ephemeral", "watch"] as const), {
+    const made = listDirectories(root, ["get", "create", "create-ephemeral", "watch"], {
       keyCount: 250,
       depth: 2,
     });
