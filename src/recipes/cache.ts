@@ -11,6 +11,7 @@
  * for such a znode, so the cache also checks its root and the root's list of children every few seconds.
  */
 import type { Timer } from "../base/clock.ts";
+import { Deque } from "../base/deque.ts";
 import {
   clientClosedCode,
   ClientClosedError,
@@ -72,6 +73,11 @@ export class Cache implements AsyncDisposable {
   readonly #readers = new Readers<string, CacheChange>(mergeChanges);
   /** Znodes to read; true if their children are to be read, too. */
   readonly #toRead = new Map<string, boolean>();
+  /**
+   * The znodes of `#toRead` that are not being read, oldest first. The map itself is no queue: each new loop
+   * over it first passes all deleted entries, so the time for a subtree would grow with its size squared.
+   */
+  #queue = new Deque<string>();
   readonly #reading = new Set<string>();
   /** Znodes whose last read a server refused. */
   readonly #refused = new Map<string, ZkError>();
@@ -239,6 +245,7 @@ export class Cache implements AsyncDisposable {
   #pause(): void {
     this.#isFollowing = this.#isReady = false;
     this.#toRead.clear();
+    this.#queue = new Deque();
     this.#checkTimer?.cancel();
   }
 
@@ -298,6 +305,8 @@ export class Cache implements AsyncDisposable {
 
   /** Reads a znode and, if `withChildren` is true, its descendants. */
   #read(path: string, withChildren: boolean): void {
+    // The reply to a read in flight may be older than this call. The znode is queued after that reply.
+    if (!this.#toRead.has(path) && !this.#reading.has(path)) this.#queue.push(path);
     this.#toRead.set(path, withChildren || this.#toRead.get(path) === true);
     this.#startQueuedReads();
   }
@@ -307,10 +316,9 @@ export class Cache implements AsyncDisposable {
   }
 
   #startQueuedReads(): void {
-    for (const [path, withChildren] of this.#toRead) {
-      if (this.#reading.size >= readsMax || !this.#isFollowing) return;
-      // The reply to the read in flight may be older than this event. The znode is read again after it.
-      if (this.#reading.has(path)) continue;
+    while (this.#isFollowing && this.#reading.size < readsMax && this.#queue.length > 0) {
+      const path = this.#queue.shift()!;
+      const withChildren = this.#toRead.get(path)!;
       this.#toRead.delete(path);
       this.#reading.add(path);
       void this.#readOne(path, withChildren || this.#refused.has(path));
@@ -330,7 +338,7 @@ export class Cache implements AsyncDisposable {
         for (const name of this.children(path)) {
           if (!present.has(name)) this.#removeSubtree(childPath(path, name));
         }
-        for (const name of children) this.#toRead.set(childPath(path, name), true);
+        for (const name of children) this.#read(childPath(path, name), true);
         if (path === this.path) this.#listedZxid = stat.pzxid;
         this.#refused.delete(path);
       }
@@ -344,6 +352,7 @@ export class Cache implements AsyncDisposable {
       } else this.#onFailure(session, error as ZkError);
     }
     this.#reading.delete(path);
+    if (this.#toRead.has(path)) this.#queue.push(path);
     this.#startQueuedReads();
     if (this.isCurrent) this.#onCurrent();
   }

@@ -1,7 +1,9 @@
 import { expect, test } from "bun:test";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
+import { EventType } from "../../../src/protocol/watch_event.ts";
 import { Cache } from "../../../src/recipes/cache.ts";
+import { dataBody, writeStat } from "../../kit/scripted_servers.ts";
 import { connectFake } from "../client/session.ts";
 
 test("a cache is not current while its watch is refused, and tries again", async () => {
@@ -26,4 +28,35 @@ test("a cache is not current while its watch is refused, and tries again", async
   await world.advance(250);
   await answer(0);
   expect([cache.isCurrent, cache.problem]).toEqual([true, null]);
+});
+
+test("a cache reads 500 znodes at a time, each once, and again if it changes during its read", async () => {
+  const { world, client, connection } = await connectFake();
+  const names = Array.from({ length: 1_200 }, (_, index) => `n${index}`);
+  const opening = Cache.open(client, "/c");
+  await world.settle();
+  connection.reply(connection.expect(OpCode.addWatch), { body: (writer) => writer.int(0) });
+  const rounds: string[][] = [];
+  while (connection.requests.length > 0) {
+    const read: string[] = [];
+    // The first is being read, and the second waits for its read.
+    if (rounds.length === 1) {
+      for (const name of ["n0", "n0", "n1000"]) connection.notify(EventType.nodeDataChanged, `/c/${name}`);
+    }
+    for (const request of connection.requests.splice(0)) {
+      const path = request.body.string()!;
+      if (request.op === OpCode.getData) read.push(path);
+      connection.reply(request, {
+        body: request.op === OpCode.getData ? dataBody("") : (writer) => {
+          writer.vector(path === "/c" ? names : [], (writer, name) => writer.string(name));
+          writeStat(writer);
+        },
+      });
+    }
+    rounds.push(read);
+    await world.settle();
+  }
+  expect(Math.max(...rounds.map(({ length }) => length))).toBe(500);
+  expect(rounds.flat()).toEqual(["/c", ...names.map((name) => `/c/${name}`), "/c/n0"]);
+  expect((await opening).children()).toHaveLength(1_200);
 });
