@@ -49,8 +49,8 @@ export interface ClientEnvironment {
 }
 
 /**
- * Key under which a client keeps its environment. It is the same for all copies of this package in the
- * process, so recipes of one copy work with clients of another.
+ * Key under which a client keeps its environment. Recipes need a client from their own copy of the package,
+ * although all copies share this key: they recognize errors by class.
  */
 export const environmentKey: unique symbol = Symbol.for("zoon.clientEnvironment");
 

@@ -1,6 +1,7 @@
 import type { Clock } from "../base/clock.ts";
 import { EventType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import { runOutsideLocks } from "./async_context.ts";
 import { withChroot, withoutChroot } from "./connection_string.ts";
 import type { ClientState, StateChange, WatcherType, WatchEventType, WatchListener } from "./types.ts";
 import { type WatchKind, WatchRegistry } from "./watch_registry.ts";
@@ -79,7 +80,7 @@ export class EventDelivery {
     void settled.then(() => {
       for (const listener of listeners) {
         try {
-          listener(event);
+          runOutsideLocks(() => listener(event));
         } catch (error) {
           this.#clock.setTimer(0, () => {
             throw error;

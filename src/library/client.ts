@@ -1,6 +1,7 @@
 /** The client, with the network, clock and randomness of this process. */
 import process from "node:process";
 import { warnOfUnknownOptions } from "../client/arguments.ts";
+import { runOutsideLocks } from "../client/async_context.ts";
 import { Client } from "../client/client.ts";
 import { connectClient } from "../client/connect.ts";
 import type { ClientEnvironment } from "../client/environment.ts";
@@ -11,7 +12,7 @@ import { SystemClock } from "../io/system_clock.ts";
 import { systemHasher } from "../io/system_hasher.ts";
 import { systemRandom } from "../io/system_random.ts";
 
-const warn = (message: string) => process.emitWarning(message, "ZoonWarning");
+const warn = (message: string) => runOutsideLocks(() => process.emitWarning(message, "ZoonWarning"));
 warnOfUnknownOptions(warn);
 
 const environment: ClientEnvironment = {

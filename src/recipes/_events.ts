@@ -2,6 +2,7 @@
  * Reports events of long-lived recipes to programs and tracing tools, such as a lost session and the
  * recovery.
  */
+import { runOutsideLocks } from "../client/async_context.ts";
 
 /** Something that happened to a recipe, or to a session of `Sessions`. */
 export interface RecipeEvent {
@@ -53,9 +54,11 @@ export function listen(source: object, listener: Listener): () => void {
 
 /** Sends an event to the listeners of `source`, and to the diagnostics channel. */
 export function emitEvent(source: object, event: RecipeEvent): void {
-  if (channel?.hasSubscribers === true) channel.publish(event);
-  for (const listener of listenersOf.get(source) ?? []) {
-    // An error that a listener throws becomes an uncaught error of the program. The recipe continues.
-    void Promise.resolve(event).then(listener);
-  }
+  runOutsideLocks(() => {
+    if (channel?.hasSubscribers === true) channel.publish(event);
+    for (const listener of listenersOf.get(source) ?? []) {
+      // An error that a listener throws becomes an uncaught error of the program. The recipe continues.
+      void Promise.resolve(event).then(listener);
+    }
+  });
 }

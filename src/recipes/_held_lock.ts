@@ -1,3 +1,4 @@
+import { runOutsideLocks } from "../client/async_context.ts";
 import { makeBadArgumentsError, MultiError, NoNodeError, type ZkError } from "../client/errors.ts";
 import type { CreateOptions, DataInput, TransactionResult } from "../client/types.ts";
 import type { Transaction } from "../client/zookeeper.ts";
@@ -85,7 +86,7 @@ export class Holding implements Lock, SessionLeaseHost {
     if (this.#why !== null) return;
     this.#why = why;
     this.#session.lease.delete(this);
-    this.#controller?.abort(this.#findNotHeldError());
+    runOutsideLocks(() => this.#controller?.abort(this.#findNotHeldError()));
   }
 
   /**

@@ -1,3 +1,4 @@
+import { runOutsideLocks } from "../client/async_context.ts";
 import {
   createZkError,
   ifMissing,
@@ -266,6 +267,6 @@ export class Presence {
   #end(why: LossReason): void {
     if (this.#isOver) return;
     this.#stopListening();
-    this.#controller.abort(new LockLostError(this.path, why));
+    runOutsideLocks(() => this.#controller.abort(new LockLostError(this.path, why)));
   }
 }

@@ -41,6 +41,13 @@ const confirmShare = 1 / 6;
 /** Minimum lease time that a healthy session has left, as a fraction of its timeout. */
 export const restShare = 1 / 5;
 
+/** The states in which a session has ended, and what its locks give as the reason. */
+const endReasons: Readonly<Partial<Record<ClientState, LossReason>>> = {
+  expired: "expired",
+  authFailed: "expired",
+  closed: "closed",
+};
+
 /** A recipe that relies on the session. */
 export interface SessionLeaseHost {
   /**
@@ -90,8 +97,13 @@ export class SessionLease {
     );
   }
 
-  /** Registers `host` as a user of the lease, so that the session is confirmed periodically. */
+  /**
+   * Registers `host` as a user of the lease, so that the session is confirmed periodically. If the session
+   * has ended, `host` is told at once: the last reply and the end of a session can arrive together.
+   */
   add(host: SessionLeaseHost): void {
+    const why = endReasons[this.#zk.state];
+    if (why !== undefined) return host.onLeaseEnd(why);
     this.#users.add(host);
     if (this.#stopListening === null) this.#listen();
     this.#armTimer(Math.min(this.#nextConfirmationMs(), this.#graceStartMs(host)));
@@ -187,21 +199,16 @@ export class SessionLease {
   }
 
   #onState(state: ClientState): void {
-    switch (state) {
-      case "connected":
-        if (this.#users.size > 0) this.#confirmSoon();
-        return;
-      case "disconnected":
-        this.lossCount++;
-        this.#contactsMs.length = 0;
-        return this.#notifyLeaseEnd("disconnected", ({ strict }) => strict);
-      case "expired":
-      case "authFailed":
-        this.#notifyLeaseEnd("expired", () => true);
-        return this.#stop();
-      case "closed":
-        this.#notifyLeaseEnd("closed", () => true);
-        return this.#stop();
+    const why = endReasons[state];
+    if (why !== undefined) {
+      this.#notifyLeaseEnd(why, () => true);
+      this.#stop();
+    } else if (state === "disconnected") {
+      this.lossCount++;
+      this.#contactsMs.length = 0;
+      this.#notifyLeaseEnd("disconnected", ({ strict }) => strict);
+    } else if (state === "connected" && this.#users.size > 0) {
+      this.#confirmSoon();
     }
   }
 

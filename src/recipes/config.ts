@@ -1,3 +1,4 @@
+import { runOutsideLocks } from "../client/async_context.ts";
 import { ifMissing, type ZkError } from "../client/errors.ts";
 import type { WatchListener } from "../client/types.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -185,7 +186,8 @@ export class Config<T> implements AsyncDisposable {
 
   /** Checks new data, and makes it the current value if the schema accepts it. */
   async #acceptData(data: Uint8Array | null): Promise<void> {
-    const checked = await this.#check(data);
+    // Only the first check is part of the caller's `open()`. Later ones are listeners.
+    const checked = await (this.#isOpen ? runOutsideLocks(() => this.#check(data)) : this.#check(data));
     this.#invalid = checked instanceof InvalidDataError ? checked : null;
     if (this.#invalid !== null && !this.#isOpen) {
       this.#status.report("refused", this.#invalid.reason);

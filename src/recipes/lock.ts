@@ -1,3 +1,4 @@
+import { lockContext } from "../client/async_context.ts";
 import type { DataInput } from "../client/types.ts";
 import type { Transaction, ZooKeeper } from "../client/zookeeper.ts";
 import type { Acl } from "../protocol/acl.ts";
@@ -148,9 +149,14 @@ export abstract class Lockable {
    */
   protected abstract take(options: WaitOptions, waits: boolean): Promise<Lock | null>;
 
-  /** @returns The locks that count as held within `run()`. */
-  protected scopesOf(lock: Lock): Scope[] {
-    return [{ zk: this.zk, path: this.path, claim: this.claim, lock }];
+  /**
+   * @returns The locks that this call of `run()` holds. A lock that it shares with an enclosing call is not
+   *   among them: it is released when that call ends, even if this one goes on.
+   */
+  protected scopesOf(lock: Lock, paths: readonly string[] = [this.path]): Scope[] {
+    const { zk, claim } = this;
+    return paths.filter((path) => findEnclosingScopes(zk, path).length === 0)
+      .map((path) => ({ zk, path, claim, lock }));
   }
 
   /** @returns A handle on the outer lock if the caller runs within its `run()`; otherwise null. */
@@ -220,20 +226,6 @@ export async function retryUnderLock<T>(
   }
 }
 
-/*
- * Finds calls that would wait for a lock that their caller holds.
- *
- * JavaScript has no threads that could own a lock. The async context takes their place, and only the runtime
- * can follow it. `recipes.ts` passes it in, since `src/recipes/` imports nothing of the runtime. Without it
- * nested calls are not found.
- */
-
-/** The part of `AsyncLocalStorage` (`node:async_hooks`) that locks use. */
-export interface AsyncContext<T> {
-  getStore(): T | undefined;
-  run<R>(store: T, callback: () => R): R;
-}
-
 /** A lock held by a call of `run()` that has not ended. */
 export interface Scope {
   readonly zk: ZooKeeper;
@@ -242,39 +234,39 @@ export interface Scope {
   readonly lock: Lock;
 }
 
-/** The locks held by one call of `run()` and by the enclosing calls. */
-interface OpenScopes {
-  readonly scopes: readonly Scope[];
-  readonly outer: OpenScopes | undefined;
-  isOpen: boolean;
+/**
+ * One call of `run()`. The async context is the list of the calls around the code, innermost first.
+ *
+ * Timers and promises that begin within a call keep its context, also after the call has ended. So a call
+ * that ends lets go of its locks, and a new list leaves out the calls that have ended. Otherwise a job that
+ * schedules its next run would keep all earlier runs in memory.
+ */
+interface Run {
+  /** Empty once the call has ended. */
+  scopes: readonly Scope[];
 }
 
-let context: AsyncContext<unknown> | null = null;
-
-/**
- * Lets locks detect that a caller holds them already. Programs need not call it: `zoon/recipes` does when it
- * loads.
- */
-export function provideAsyncContext(storage: AsyncContext<unknown>): void {
-  context = storage;
+function listEnclosingRuns(): readonly Run[] {
+  return lockContext?.getStore() as readonly Run[] | undefined ?? [];
 }
 
 /** Calls `work`. Until it ends, these locks count as held in its async context. */
-export async function runInScope<T>(scopes: readonly Scope[], work: () => T | Promise<T>): Promise<T> {
-  if (context === null) return await work();
-  const open: OpenScopes = { scopes, outer: context.getStore() as OpenScopes | undefined, isOpen: true };
+async function runInScope<T>(scopes: readonly Scope[], work: () => T | Promise<T>): Promise<T> {
+  if (lockContext === null) return await work();
+  const run: Run = { scopes };
   try {
-    return await context.run(open, work);
+    return await lockContext.run(
+      [run, ...listEnclosingRuns().filter(({ scopes }) => scopes.length > 0)],
+      work,
+    );
   } finally {
-    open.isOpen = false;
+    run.scopes = [];
   }
 }
 
 /** @returns The locks on this path that enclosing calls of `run()` hold, innermost first. */
 export function findEnclosingScopes(zk: ZooKeeper, path: string): Scope[] {
-  const found: Scope[] = [];
-  for (let at = context?.getStore() as OpenScopes | undefined; at !== undefined; at = at.outer) {
-    if (at.isOpen) found.push(...at.scopes.filter((scope) => scope.zk === zk && scope.path === path));
-  }
-  return found;
+  return listEnclosingRuns().flatMap(({ scopes }) =>
+    scopes.filter((scope) => scope.zk === zk && scope.path === path)
+  );
 }

@@ -1,4 +1,5 @@
 /** All recipes, as exported by `zoon/recipes`. */
+export { type AsyncContext, provideAsyncContext } from "../client/async_context.ts";
 export type { SignalOption, WaitOptions } from "./_deadline.ts";
 export type { Layout } from "./_line.ts";
 export { type EventChannel, provideEventChannel, type RecipeEvent } from "./_events.ts";
@@ -19,14 +20,7 @@ export {
   WaitTimeoutError,
 } from "./errors.ts";
 export { Group, type Member, type Membership } from "./group.ts";
-export {
-  type AsyncContext,
-  type HoldOptions,
-  type Lock,
-  type Lockable,
-  type LockOptions,
-  provideAsyncContext,
-} from "./lock.ts";
+export type { HoldOptions, Lock, Lockable, LockOptions } from "./lock.ts";
 export { MultiLock } from "./multi_lock.ts";
 export { Mutex } from "./mutex.ts";
 export { Queue, type QueueItem } from "./queue.ts";

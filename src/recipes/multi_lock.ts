@@ -3,12 +3,18 @@ import type { Transaction, ZooKeeper } from "../client/zookeeper.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { trackRemainingWait, type WaitOptions } from "./_deadline.ts";
 import { GuardedTransaction } from "./_held_lock.ts";
-import type { Claim } from "./_line.ts";
+import { type Claim, LockDeadline } from "./_line.ts";
 import { RecipeSession } from "./_session.ts";
 import { type Lock, Lockable, type LockOptions, type Scope } from "./lock.ts";
 import { Mutex } from "./mutex.ts";
 import { throwIfProblem } from "./_arguments.ts";
 import { findArrayProblem } from "../client/arguments.ts";
+
+/**
+ * The last round trip, which gets the token, has at least this long, in ms. Otherwise a lock that is won just
+ * before `timeoutMs` would be given up, with an error that blames a healthy server.
+ */
+const tokenMsMin = 1_000;
 
 /**
  * The mutexes of several paths as one lock: it holds all or none. It takes them in the order of their paths,
@@ -40,7 +46,7 @@ export class MultiLock extends Lockable {
   }
 
   protected override scopesOf(lock: Lock): Scope[] {
-    return this.#mutexes.map(({ path }) => ({ zk: this.zk, path, claim: "exclusive", lock }));
+    return super.scopesOf(lock, this.#mutexes.map(({ path }) => path));
   }
 
   protected override async take(options: WaitOptions, waits: boolean): Promise<Lock | null> {
@@ -54,7 +60,13 @@ export class MultiLock extends Lockable {
         locks.push(lock);
       }
       if (locks.length === this.#mutexes.length) {
-        return new LockSet(this.zk, locks, await session.retryUntilAnswered(() => session.lease.confirm()));
+        const { signal, timeoutMs = Infinity } = rest();
+        using deadline = new LockDeadline(session, this.path, {
+          signal,
+          timeoutMs: Math.max(timeoutMs, tokenMsMin),
+        });
+        const token = await deadline.race(session.retryUntilAnswered(() => session.lease.confirm()));
+        return new LockSet(this.zk, locks, token);
       }
     } catch (error) {
       for (const lock of locks) void lock.release();

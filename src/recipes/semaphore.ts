@@ -71,6 +71,11 @@ export class Semaphore extends Lockable {
     throw new SelfDeadlockError("lock", this.path, reason);
   }
 
+  /** A nested call shares no permit, so each call counts. */
+  protected override scopesOf(lock: Lock): Scope[] {
+    return [{ zk: this.zk, path: this.path, claim: this.claim, lock }];
+  }
+
   get #leases(): string {
     return childPath(this.path, "leases");
   }

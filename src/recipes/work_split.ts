@@ -1,3 +1,4 @@
+import { runOutsideLocks } from "../client/async_context.ts";
 import { clientClosedCode, ClientClosedError } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
@@ -70,7 +71,9 @@ export class WorkSplit extends Recipe {
     try {
       for await (const members of group.follow({ signal })) {
         const own = new Set(assignItems(members.map((member) => member.id), this.items).get(id));
-        for (const [item, { stop }] of running) if (!own.has(item)) stop.abort(movedOn);
+        for (const [item, { stop }] of running) {
+          if (!own.has(item)) runOutsideLocks(() => stop.abort(movedOn));
+        }
         for (const item of own) {
           const before = running.get(item);
           if (before?.stop.signal.aborted === false) continue;
@@ -84,7 +87,7 @@ export class WorkSplit extends Recipe {
       throw signal.reason ??
         new ClientClosedError(clientClosedCode, { op: "split", path: this.path, reason });
     } finally {
-      for (const { stop } of running.values()) stop.abort(signal.reason ?? movedOn);
+      for (const { stop } of running.values()) runOutsideLocks(() => stop.abort(signal.reason ?? movedOn));
       await Promise.all([...running.values()].map(({ ended }) => ended));
       void membership.leave();
     }

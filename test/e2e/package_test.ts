@@ -104,6 +104,20 @@ test.each(["node", "bun", "deno run -A"])("the client runs on %s", (line) => {
   expect(run(runtime, ...flags, name)).toBe("true\nhello true\n");
 });
 
+test.each(["node", "bun"])(
+  "locks free their memory, and no listener counts as their holder, on %s",
+  (runtime) => {
+    cpSync(join(import.meta.dir, "locks_in_service.mjs"), join(project, "locks.mjs"));
+    const path = `/service-${runtime}-${process.pid}`;
+    expect(run(runtime, "--expose-gc", "locks.mjs", server.address, path).trim().split("\n")).toEqual([
+      "listeners wait for their turn",
+      "calls of work are nested",
+      "the program's own context survives",
+      "runs that have ended are freed",
+    ]);
+  },
+);
+
 /** Prints for each key the first failure of its connection. "113" decrypts the key to valid padding. */
 const tlsProgram = (address: string) => `
 import { readFileSync } from "node:fs";

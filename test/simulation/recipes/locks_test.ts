@@ -1,10 +1,12 @@
 /** Semaphore, several paths at once and election on three servers in virtual time. */
 import { expect, test } from "bun:test";
+import type { WaitOptions } from "../../../src/recipes/_deadline.ts";
 import { Election } from "../../../src/recipes/election.ts";
 import { LockTimeoutError, NotHeldError } from "../../../src/recipes/errors.ts";
 import { MultiLock } from "../../../src/recipes/multi_lock.ts";
 import { Mutex } from "../../../src/recipes/mutex.ts";
 import { Semaphore } from "../../../src/recipes/semaphore.ts";
+import type { Actor } from "./actor.ts";
 import { RecipeStage } from "./lock_stage.ts";
 
 test("a semaphore has as many holders as permits, and the next one enters when one leaves", () => {
@@ -59,6 +61,52 @@ test("several locks are held together, in whatever order they are asked for", ()
   expect(late.error).toBeInstanceOf(NotHeldError);
   expect(next.held).toBe(false);
   expect(next.signal.aborted).toBe(true);
+});
+
+/** Starts a MultiLock, and calls `onWon` when it has all mutexes and asks for its token. */
+function acquireBoth(actor: Actor, options: WaitOptions, onWon: () => void) {
+  return actor.do((zk) => {
+    const multi = zk.multi.bind(zk);
+    zk.multi = () => {
+      zk.multi = multi;
+      onWon();
+      return multi();
+    };
+    return new MultiLock(zk, ["/a", "/b"]).acquire(options);
+  });
+}
+
+test("timeoutMs ends the last round trip of several locks, and they are released", () => {
+  const stage = new RecipeStage();
+  const actor = stage.actor({ sessionTimeoutMs: 4_000 });
+  const task = acquireBoth(actor, { timeoutMs: 300 }, () => actor.cut());
+  stage.pass(1_300);
+  expect(task.error).toMatchObject({ name: "ConnectionLossError", mayHaveHappened: false });
+  actor.heal();
+  stage.until("the release", () => stage.children("/a").length + stage.children("/b").length === 0);
+  expect(actor.zk.state).toBe("connected");
+});
+
+test("a signal ends the last round trip of several locks at once", () => {
+  const stage = new RecipeStage();
+  const actor = stage.actor();
+  const stop = new AbortController();
+  const task = acquireBoth(actor, { signal: stop.signal }, () => actor.cut());
+  stage.pass(200);
+  actor.do(() => stop.abort());
+  stage.pass(1);
+  expect(task.error).toBe(stop.signal.reason);
+});
+
+test("several locks that are won just before timeoutMs are kept", () => {
+  const stage = new RecipeStage();
+  const actor = stage.actor({ sessionTimeoutMs: 4_000 });
+  const { process } = stage.leader;
+  const task = acquireBoth(actor, { timeoutMs: 100 }, () => process!.pause());
+  stage.pass(150);
+  expect(task.isOver).toBe(false);
+  process!.resume();
+  expect(stage.result(task).held).toBe(true);
 });
 
 test("a leader that loses its session is followed by the next candidate, and observers hear of it", () => {

@@ -1,23 +1,25 @@
 /** What a lock asks of its server, request by request. */
 import { expect, test } from "bun:test";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { provideAsyncContext } from "../../../src/client/async_context.ts";
 import { BadArgumentsError } from "../../../src/client/errors.ts";
 import type { JuteWriter } from "../../../src/jute/writer.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
+import { nodeName } from "../../../src/protocol/path.ts";
 import { SelfDeadlockError } from "../../../src/recipes/errors.ts";
-import { provideAsyncContext } from "../../../src/recipes/lock.ts";
 import { Mutex } from "../../../src/recipes/mutex.ts";
 import { ReadWriteLock } from "../../../src/recipes/read_write_lock.ts";
 import { failure } from "../../kit/failure.ts";
 import { writeStat } from "../../kit/scripted_servers.ts";
 import { connectFake, type FakeSession, reconnect } from "../client/session.ts";
 
-provideAsyncContext(new AsyncLocalStorage());
+const context = new AsyncLocalStorage();
+provideAsyncContext(context);
 
-/** Answers a create and the list behind it: nobody else is there. */
-function grant({ connection }: FakeSession): string {
+/** Answers a create and the list behind it. @param ahead Paths of the znodes that are there already. */
+function grant({ connection }: FakeSession, ahead: readonly string[] = []): string {
   const created = connection.expect(OpCode.create2);
-  const path = `${created.body.string()}0000000000`;
+  const path = `${created.body.string()}000000000${ahead.length}`;
   connection.reply(created, {
     body: (writer: JuteWriter) => {
       writer.string(path);
@@ -26,8 +28,7 @@ function grant({ connection }: FakeSession): string {
   });
   connection.reply(connection.expect(OpCode.getChildren2), {
     body: (writer: JuteWriter) => {
-      writer.int(1);
-      writer.string(path.slice(path.lastIndexOf("/") + 1));
+      writer.vector([...ahead, path], (writer, each) => writer.string(nodeName(each)));
       writeStat(writer);
     },
   });
@@ -75,6 +76,64 @@ test("a lock that ends with its client gives no warning, though it is released w
   connection.reply(connection.expect(OpCode.closeSession));
   await closed;
   expect(warnings).toEqual([]);
+});
+
+test.each(["its own client's", "another client's"])(
+  "a call behind %s lock fails and leaves no timer, if the line and the session's end arrive together",
+  async (whose) => {
+    const session = await connectFake();
+    const { world, client, connection } = session;
+    const mutex = new Mutex(client, "/lock");
+    let holder = "/lock/other-lock-0000000000";
+    if (whose === "its own client's") {
+      void mutex.acquire();
+      await world.settle();
+      holder = grant(session);
+      await world.settle();
+    }
+    const errors: string[] = [];
+    mutex.acquire().catch(({ name }) => errors.push(name));
+    await world.settle();
+    void client.close();
+    grant(session, [holder]);
+    connection.reply(connection.expect(OpCode.closeSession));
+    await world.advance(100);
+    expect([errors, world.clock.timers.size]).toEqual([["ClientClosedError"], 0]);
+  },
+);
+
+test("the async context does not grow if each run starts the next", async () => {
+  const session = await connectFake();
+  const mutex = new Mutex(session.client, "/lock");
+  let inContext = <T>(work: () => T) => work();
+  for (let count = 0; count < 3; count++) {
+    const running = inContext(() => mutex.run(() => AsyncLocalStorage.snapshot()));
+    await session.world.settle();
+    grant(session);
+    inContext = await running;
+    await session.world.settle();
+    giveBack(session);
+  }
+  expect(inContext(() => context.getStore())).toEqual([{ scopes: [] }]);
+});
+
+test("a reentrant run that outlasts the outer one does not pass the released lock on", async () => {
+  const session = await connectFake();
+  const mutex = new Mutex(session.client, "/lock", { reentrant: true });
+  const { promise: released, resolve: onReleased } = Promise.withResolvers<void>();
+  const outer = mutex.run(async () => {
+    const inner = mutex.run(() => released.then(() => mutex.acquire()));
+    await session.world.settle();
+    return { inner };
+  });
+  await session.world.settle();
+  grant(session);
+  const { inner } = await outer;
+  onReleased();
+  await session.world.settle();
+  giveBack(session);
+  grant(session);
+  expect((await inner).held).toBe(true);
 });
 
 test("a create without a reply is looked for behind another write, which comes after all that was proposed", async () => {
