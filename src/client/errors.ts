@@ -54,7 +54,8 @@ export class ZkError extends Error {
   readonly reason: string;
   /**
    * True if the request is a write that was sent, and whose result is unknown: the connection or the session
-   * ended before the reply, or the reply cannot be decoded. The write may have been done.
+   * ended before the reply, or the reply cannot be decoded. The write may have been done. It is also true if
+   * the `timeoutMs` of a recipe passed while its write was sent, or waited to be sent.
    */
   readonly mayHaveHappened: boolean;
 

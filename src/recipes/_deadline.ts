@@ -67,6 +67,11 @@ export class Deadline implements Disposable {
   readonly #timer: Timer | null;
   readonly #waiters = new Set<(reason: unknown) => void>();
   #over: { readonly reason: unknown } | null = null;
+  /**
+   * True while the call's write is sent, or waits to be sent, and has no reply. A timeout then has
+   * `mayHaveHappened`. Locks never set it: they delete their znode when they give up.
+   */
+  isWriting = false;
 
   /**
    * @param op With `path`, names the call in errors.
@@ -106,7 +111,8 @@ export class Deadline implements Disposable {
   }
 
   protected onTimeout(timeoutMs: number): void {
-    this.end(new WaitTimeoutError(this.op, this.path, `did not finish within ${timeoutMs} ms`));
+    const error = new WaitTimeoutError(this.op, this.path, `did not finish within ${timeoutMs} ms`);
+    this.end(Object.assign(error, { mayHaveHappened: this.isWriting }));
   }
 
   /** Aborts the wait: pending and later calls of `race()` reject with `reason`. */

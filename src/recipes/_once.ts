@@ -6,6 +6,7 @@ import { childPath } from "../protocol/path.ts";
 import type { Deadline } from "./_deadline.ts";
 import type { RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
+import { trackAttempts } from "./_write_attempts.ts";
 
 /**
  * Commits a transaction exactly once, even if a reply is lost. The transaction also creates an ephemeral
@@ -25,13 +26,15 @@ export async function commitOnce(
   acl?: readonly Acl[],
 ): Promise<void> {
   const marker = childPath(parent, `_c_${session.uuid()}-once`);
+  const track = trackAttempts();
   const attempt = async (): Promise<void> => {
     for (;;) {
       if (deadline.isOver) break;
       const transaction = session.zk.multi().create(marker, null, withoutStat({ mode: "ephemeral", acl }));
       fill(transaction);
       try {
-        await transaction.commit();
+        deadline.isWriting = true;
+        await track(transaction.commit()).finally(() => deadline.isWriting = false);
         break;
       } catch (error) {
         if (isLostReply(error)) continue;

@@ -18,6 +18,7 @@ import type { RecipeEvent } from "./_events.ts";
 import { OwnNode } from "./_own_node.ts";
 import type { RecipeSession } from "./_session.ts";
 import { RecipeStatus } from "./_status.ts";
+import { trackAttempts } from "./_write_attempts.ts";
 import { LockLostError, type LossReason } from "./errors.ts";
 import { hasNextSession, retryAcrossSessions, type SessionSource } from "./sessions.ts";
 
@@ -82,6 +83,7 @@ export class Presence {
 
   /** Creates the znode. @throws {NodeExistsError} If this session has an ephemeral znode of this name. */
   async begin(deadline: Deadline): Promise<void> {
+    deadline.isWriting = this.#options.mode === "persistent";
     try {
       await deadline.race(this.#join());
     } catch (error) {
@@ -93,19 +95,21 @@ export class Presence {
   }
 
   /** Replaces the znode's data. @throws {LockLostError} If another client has taken the name. */
-  async update(data: DataInput): Promise<void> {
+  async update(data: DataInput, deadline: Deadline): Promise<void> {
     if (this.#leaving !== null) return;
     const lost: LockLostError | undefined = this.#controller.signal.reason;
     if (lost?.why === "deleted") throw lost;
     const before = this.#data;
     this.#data = data;
+    deadline.isWriting = true;
+    const track = trackAttempts();
     try {
       await retryAcrossSessions(this.#source, async (session) => {
         await this.#creating;
         const path = this.#node?.path ?? this.path;
         // A missing znode gets the data when it is created again.
         if (path === "" || this.#node?.isGone === true) return;
-        await session.retryUntilAnswered(() => session.zk.setData(path, data)).catch(ifMissing);
+        await session.retryUntilAnswered(() => track(session.zk.setData(path, data))).catch(ifMissing);
       });
     } catch (error) {
       // The next session must not create the znode with data that was refused.
@@ -201,14 +205,15 @@ export class Presence {
   async #createPersistent(session: RecipeSession): Promise<void> {
     const { path } = this;
     const { acl } = this.#options;
+    const track = trackAttempts();
     while (!this.#isOver) {
-      const outcome = await session.create(path, this.#data, { acl });
+      const outcome = await session.create(path, this.#data, { acl }, track);
       if (outcome === "again") continue;
       if (outcome === "created" || this.#hasJoined) return;
       try {
         // Delete and create in one transaction, so that a refused create leaves the old znode in place.
         await session.retryUntilAnswered(() =>
-          session.zk.multi().delete(path).create(path, this.#data, withoutStat({ acl })).commit()
+          track(session.zk.multi().delete(path).create(path, this.#data, withoutStat({ acl })).commit())
         );
         return;
       } catch (error) {

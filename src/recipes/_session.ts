@@ -15,6 +15,7 @@ import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { Acl } from "../protocol/acl.ts";
 import { parentPath } from "../protocol/path.ts";
 import { isLostReply, SessionLease } from "./_session_lease.ts";
+import type { TrackAttempt } from "./_write_attempts.ts";
 
 /** Delay before a retry, in ms, if a request was refused because too many were pending. */
 export const busyPauseMs = 100;
@@ -196,14 +197,19 @@ export class RecipeSession {
     return this.zk.getChildren(path).then(({ children }) => children, (error) => ifMissing(error) ?? []);
   }
 
-  /** Creates a znode. If the parent is missing, creates the parent instead, and the caller must retry. */
+  /**
+   * Creates a znode. If the parent is missing, creates the parent instead, and the caller must retry.
+   *
+   * @param track Gets each attempt to create the znode itself.
+   */
   async create(
     path: string,
     data: DataInput,
     options: CreateOptions,
+    track: TrackAttempt = (attempt) => attempt,
   ): Promise<"created" | "exists" | "again"> {
     try {
-      await this.retryUntilAnswered(() => createWithoutStat(this.zk, path, data, options));
+      await this.retryUntilAnswered(() => track(createWithoutStat(this.zk, path, data, options)));
       return "created";
     } catch (error) {
       if (error instanceof NodeExistsError) return "exists";

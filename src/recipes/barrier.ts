@@ -3,6 +3,7 @@ import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { waitUntilDeleted } from "./_next_event.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
+import { trackAttempts } from "./_write_attempts.ts";
 
 /**
  * Clients wait at a barrier until somebody removes it. Compatible with Curator's `DistributedBarrier` and
@@ -28,9 +29,11 @@ export class Barrier extends Recipe {
    */
   set(options: WaitOptions = {}): Promise<boolean> {
     return this.within("barrier", options, async (session, deadline) => {
+      deadline.isWriting = true;
+      const track = trackAttempts();
       for (;;) {
         deadline.check();
-        const outcome = await session.create(this.path, null, { acl: this.acl });
+        const outcome = await session.create(this.path, null, { acl: this.acl }, track);
         if (outcome !== "again") return outcome === "created";
       }
     });
@@ -41,8 +44,10 @@ export class Barrier extends Recipe {
    * @throws {WaitTimeoutError}
    */
   remove(options: WaitOptions = {}): Promise<void> {
-    return this.within("barrier", options, async (session) => {
-      await session.retryUntilAnswered(() => this.source.delete(this.path)).catch(ifMissing);
+    return this.within("barrier", options, async (session, deadline) => {
+      deadline.isWriting = true;
+      const track = trackAttempts();
+      await session.retryUntilAnswered(() => track(this.source.delete(this.path))).catch(ifMissing);
     });
   }
 

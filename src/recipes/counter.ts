@@ -56,7 +56,8 @@ export class Counter extends Recipe {
    * Adds to the number; `delta` may be negative.
    *
    * @throws {InvalidDataError} The znode holds something else, or the sum does not fit into the format.
-   * @throws {WaitTimeoutError} There was no result within `timeoutMs`. The addition may have been done.
+   * @throws {WaitTimeoutError} There was no result within `timeoutMs`. With `mayHaveHappened`, the addition
+   *   may have been done.
    */
   add(
     delta = 1,

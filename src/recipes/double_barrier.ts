@@ -8,6 +8,7 @@ import { readWatched, waitUntilDeleted } from "./_next_event.ts";
 import { OwnNode } from "./_own_node.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
+import { trackAttempts } from "./_write_attempts.ts";
 import { throwIfProblem } from "./_arguments.ts";
 
 /** One round of a {@linkcode DoubleBarrier}, which this member has entered. */
@@ -95,13 +96,18 @@ export class DoubleBarrier extends Recipe {
       const isCounted = node.path !== "";
       const { stat } = watched.value;
       if (stat !== null) return isCounted && stat.czxid > node.czxid;
+      // Even if this member gives up, others may have seen its znode or `ready`, and begun the round.
+      deadline.isWriting = !isCounted;
       const names = await deadline.race(isCounted ? session.children(this.path) : node.create());
       if (!names.includes(readyName) && listMembers(names).length >= this.memberCount) {
+        deadline.isWriting = true;
+        const track = trackAttempts();
         const created = session.retryUntilAnswered(() =>
-          this.source.create(this.#ready, null, { acl: this.acl })
+          track(this.source.create(this.#ready, null, { acl: this.acl }))
         );
         await deadline.race(created.catch(ifExists));
       }
+      deadline.isWriting = false;
       const { type } = await watched.next();
       if (type === "NodeCreated") return watched.lastZxidAtEvent >= node.czxid;
     }
@@ -126,6 +132,8 @@ class MemberRound implements Round {
   async leave(options: WaitOptions = {}): Promise<void> {
     const session = this.#session;
     using deadline = new Deadline(session.clock, options, "double barrier", this.#path);
+    // This member leaves in any case.
+    deadline.isWriting = true;
     try {
       // Members of the next round may arrive before all members of this round have left. They do not count.
       const round = listMembers(await deadline.race(session.children(this.#path)));

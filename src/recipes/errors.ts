@@ -19,7 +19,10 @@ class RecipeError extends ZkError {
   }
 }
 
-/** The wait took longer than `timeoutMs`, although servers answered (local code -10002). */
+/**
+ * The call took longer than `timeoutMs` (local code -10002). With `mayHaveHappened`, its write may have been
+ * done, or may still be done.
+ */
 export class WaitTimeoutError extends RecipeError {
   override name = "WaitTimeoutError";
 

@@ -72,7 +72,12 @@ export class Group extends Recipe<SessionSource> {
       },
       // Curator's GroupMember fails for the whole group if one member has null data.
       update: (data, limits = {}) =>
-        this.within("update", limits, () => presence.update(data ?? ""), presence.path),
+        this.within(
+          "update",
+          limits,
+          (_session, deadline) => presence.update(data ?? "", deadline),
+          presence.path,
+        ),
       leave: () => presence.leave(),
       [Symbol.asyncDispose]: () => presence.leave(),
     };

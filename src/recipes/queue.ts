@@ -24,6 +24,7 @@ import { OwnNode } from "./_own_node.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
+import { trackAttempts } from "./_write_attempts.ts";
 import { NotHeldError, WaitTimeoutError } from "./errors.ts";
 import { Mutex } from "./mutex.ts";
 import { throwIfProblem } from "./_arguments.ts";
@@ -83,6 +84,7 @@ export class Queue extends Recipe {
   /**
    * Adds an item, exactly once even if the connection breaks.
    * @param options `priority` is 0 (first) to 999. Default: 100.
+   * @throws {WaitTimeoutError} No server answered in time. With `mayHaveHappened`, the item may be queued.
    */
   async put(
     data: DataInput,
@@ -239,7 +241,13 @@ class ClaimedItem implements QueueItem {
 
   done(options: WaitOptions = {}): Promise<void> {
     if (this.#isDone) return Promise.resolve();
-    return withDeadline(this.#session.clock, options, "done", this.#entry, () => this.#finish());
+    return withDeadline(
+      this.#session.clock,
+      options,
+      "done",
+      this.#entry,
+      (deadline) => this.#finish(deadline),
+    );
   }
 
   release(): Promise<void> {
@@ -251,14 +259,16 @@ class ClaimedItem implements QueueItem {
     return Promise.resolve();
   }
 
-  async #finish(): Promise<void> {
+  async #finish(deadline: Deadline): Promise<void> {
     const { zk } = this.#session;
     // Do not delete a lost claim: the next consumer's claim has the same path.
     if (this.#node.isGone) throw this.#makeLostError();
     this.#node.unwatch();
+    deadline.isWriting = true;
+    const track = trackAttempts();
     for (let wasLost = false;;) {
       try {
-        await zk.multi().delete(this.#node.path).delete(this.#entry).commit();
+        await track(zk.multi().delete(this.#node.path).delete(this.#entry).commit());
         break;
       } catch (error) {
         if (isLostReply(error)) {

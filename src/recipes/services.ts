@@ -2,7 +2,7 @@ import type { Clock } from "../base/clock.ts";
 import { type Random, randomBelow } from "../base/random.ts";
 import type { ZkError } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
-import type { WaitOptions } from "./_deadline.ts";
+import type { Deadline, WaitOptions } from "./_deadline.ts";
 import { Presence, type PresenceMode } from "./_presence.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import {
@@ -155,8 +155,8 @@ export class Services extends Recipe<SessionSource> {
         throwIfProblem("update", presence.path, findUpdateProblem(changes, instance));
         const before = instance;
         const after = instance = applyChanges(instance, changes);
-        const write = () =>
-          presence.update(instanceToJson(after)).catch((error: unknown) => {
+        const write = (_session: RecipeSession, deadline: Deadline) =>
+          presence.update(instanceToJson(after), deadline).catch((error: unknown) => {
             if (instance === after) instance = before;
             throw error;
           });
