@@ -75,6 +75,12 @@ const lookUpAll: LookupFunction = (host, _options, done) => {
 };
 
 /**
+ * Key of a TLS option for Zoon's own commands: a host that the server's certificate need not name. As a
+ * symbol, it passes through the client without being one of its options.
+ */
+export const uncheckedHost: unique symbol = Symbol("uncheckedHost");
+
+/**
  * Connects by TLS. Each certificate in `ca` is trusted by itself, as in Java: an authority that another one
  * has signed, and the server's own certificate.
  *
@@ -83,7 +89,7 @@ const lookUpAll: LookupFunction = (host, _options, done) => {
 export function connectSecurely(
   host: string,
   port: number,
-  { serverName = host, ca, cert, key, ...identity }: TlsOptions,
+  { serverName = host, ca, cert, key, ...identity }: TlsOptions & { readonly [uncheckedHost]?: string },
   onConnected: () => void,
 ): NodeSocket {
   const anchors = (typeof ca === "string" ? [ca] : [...ca ?? []]).map(tidyPemIfString);
@@ -98,6 +104,7 @@ export function connectSecurely(
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
     ...(ca === undefined ? {} : { ca: anchors }),
     allowPartialTrustChain: true,
+    ...(serverName === identity[uncheckedHost] ? { checkServerIdentity: () => undefined } : {}),
     ...(checksHere ? { rejectUnauthorized: false } : {}),
   }, () => {
     const problem = checksHere ? findTrustProblem(socket, anchors, serverName) : undefined;

@@ -3,11 +3,11 @@
  * lists.
  */
 import { isIP } from "node:net";
-import type { PeerCertificate } from "node:tls";
 import type { TlsOptions } from "../../../../mod.ts";
 import { decodePasswordFile } from "../../../../src/base/text.ts";
 import { findIgnoredFlagTopic } from "../../../../src/config/java_topics.ts";
 import type { StoreFile, TlsConfig } from "../../../../src/config/tls_config.ts";
+import { uncheckedHost } from "../../../../src/io/network/node_network.ts";
 import { Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
 import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
@@ -54,11 +54,7 @@ export function useServerTlsStores(config: TlsConfig, ownHost: string | undefine
   const trusted = trustStore === undefined
     ? []
     : readStoreFile(trustStore.path, readStorePassword(trustStore)).trusted;
-  const checkServerIdentity = (host: string, certificate: PeerCertificate) =>
-    host === ownHost
-      ? undefined
-      : process.getBuiltinModule("node:tls").checkServerIdentity(host, certificate);
-  const options = { ...own, ca: [...trusted, cert], checkServerIdentity };
+  const options = { ...own, ca: [...trusted, cert], [uncheckedHost]: ownHost };
   known = { options };
 }
 
