@@ -6,6 +6,7 @@ import { freePort } from "../../src/local_ensemble/free_port.ts";
 import { formatZooCfg, startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { locateStore } from "../kit/tls_stores.ts";
+import { until } from "../kit/wait.ts";
 import { runZoon } from "../kit/zoon.ts";
 
 const refused = "answers, but does not accept the certificate of this check\n";
@@ -107,15 +108,85 @@ test("zkServer.sh status blames the variables for TLS if they override a correct
   for (const env of [correct, {}]) expect((await runStatus(env)).out).toEndWith("Mode: leader\n");
 });
 
-test("a server is healthy if the check cannot read its key", async () => {
-  const key = makeTempPath();
-  copyFileSync(locateStore("service.pem"), key);
-  const { run } = await startSecureServer("localhost", () => ({ "ssl.keyStore.location": key }));
-  rmSync(key);
-  const err = expect.stringContaining("the server is asked without a certificate");
-  expect(await run("health", ...patient)).toEqual({ code: 0, out: refused, err });
-  expect(await run("health", "--ready", ...patient)).toEqual({ code: 1, out: "", err });
+test.each(["TLSv1.2", "TLSv1.3"])(
+  "with %s, a server is healthy if the check cannot read its key",
+  async (version) => {
+    const key = makeTempPath();
+    copyFileSync(locateStore("service.pem"), key);
+    const { run } = await startSecureServer(
+      "localhost",
+      () => ({ "ssl.keyStore.location": key, "ssl.enabledProtocols": version }),
+    );
+    rmSync(key);
+    const err = expect.stringContaining("the server is asked without a certificate");
+    expect(await run("health", ...patient)).toEqual({ code: 0, out: refused, err });
+    expect(await run("health", "--ready", ...patient)).toEqual({ code: 1, out: "", err });
+  },
+);
+
+test("a server whose cipher suites do not fit its key is unhealthy", async () => {
+  const { run } = await startSecureServer("localhost", () => ({
+    "ssl.enabledProtocols": "TLSv1.2",
+    "ssl.ciphersuites": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+  }));
+  expect(await run("health", ...patient))
+    .toEqual({ code: 1, out: "", err: expect.stringContaining("ssl.ciphersuites") });
 });
+
+test.each([
+  ["expired.pem", "need", "TLSv1.3", refused, "has expired, at 2020-01-02"],
+  ["expired.pem", "need", "TLSv1.2", refused, "has expired, at 2020-01-02"],
+  ["expired.pem", "none", "TLSv1.3", "leader\n", "has expired, at 2020-01-02"],
+  ["not_yet_valid.pem", "none", "TLSv1.2", "leader\n", "is not valid before 2120-01-01"],
+])(
+  "with %s, clientAuth=%s and %s, a server is healthy with a warning, and not ready",
+  async (store, clientAuth, version, out, problem) => {
+    const { run } = await startSecureServer("localhost", () => ({
+      "ssl.keyStore.location": locateStore(store),
+      "ssl.clientAuth": clientAuth,
+      "ssl.enabledProtocols": version,
+    }));
+    const err = expect.stringContaining(`its certificate ${problem}`);
+    expect(await run("health", ...patient)).toEqual({ code: 0, out, err });
+    expect(await run("health", "--ready", ...patient)).toEqual({ code: 1, out: "", err });
+  },
+);
+
+test("only health checks the date, in the certificate that the running server shows", async () => {
+  const store = makeTempPath();
+  copyFileSync(locateStore("expired.pem"), store);
+  const { run, zooCfg, home, port, server } = await startSecureServer("localhost", () => ({
+    "ssl.keyStore.location": store,
+    "ssl.clientAuth": "none",
+  }));
+  expect(await run("zk-server", "status", zooCfg)).toEqual({
+    code: 0,
+    out: `Client port found: ${port}. Client address: localhost. Client SSL: true.\nMode: leader\n`,
+    err: `Using config: ${zooCfg}\n`,
+  });
+  expect(await run("backup", "save", "--require-serving", zooCfg, join(home, "backup.gz")))
+    .toMatchObject({ code: 0 });
+  copyFileSync(locateStore("service.pem"), store);
+  await until("a ready server", async () => (await run("health", "--ready", ...patient)).code === 0);
+  await server.kill();
+  copyFileSync(locateStore("expired.pem"), store);
+  expect(await run("health")).toEqual({ code: 1, out: "", err: expect.stringContaining("nothing listens") });
+});
+
+test.skipIf(process.platform !== "linux")(
+  "status and doctor read the members through a session, whatever the certificate names",
+  async () => {
+    const { run } = await startSecureServer("localhost", () => ({ "4lw.commands.whitelist": "srvr" }));
+    const status = await run("status", ...patient);
+    expect(status).toMatchObject({ code: 0, err: "" });
+    expect(status.out).toContain("the election port localhost:");
+    // The other member's address leads to this server, too. There the name is checked.
+    expect(status.out).toMatch(/127\.0\.0\.2:\d+: Hostname\/IP does not match/);
+    const doctor = await run("doctor", ...patient);
+    expect(doctor.err).toBe("");
+    expect(doctor.out).toContain("the election port localhost:");
+  },
+);
 
 test.skipIf(process.platform === "win32")("a frozen or dead server is unhealthy", async () => {
   const { run, server } = await startSecureServer("localhost", otherAuthority);

@@ -4,13 +4,15 @@
  * If that server has only a TLS port, and no flag asks for TLS, its certificate is not checked. Nothing but
  * its state is read, and a company's certificate seldom names the address at which a probe asks.
  */
+import type { PeerCertificate } from "node:tls";
 import { formatHostAndPort } from "../../../src/base/host.ts";
+import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import type { TlsOptions } from "../../../src/client/types.ts";
 import type { KnownValues } from "../../../src/config/keys.ts";
 import { readStoreSettings } from "../../../src/config/tls_config.ts";
 import { isWildcard } from "../../../src/quorum/membership.ts";
 import { getClientTls, readClientKey } from "../kit/connect/client_tls.ts";
-import { sendFourLetterWord } from "../kit/connect/four_letter_word.ts";
+import { sendFourLetterWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";
 import { readInstalledAddresses } from "../kit/connect/installed_addresses.ts";
 import { CliError } from "../kit/errors.ts";
 import { warnOnce } from "../kit/output.ts";
@@ -19,7 +21,12 @@ export interface OwnServer {
   /** `host:port`; undefined if it is unclear which member this machine is. */
   readonly address: string | undefined;
   /** Sends a word with the certificate that zoo.cfg names. Undefined if the flags say how to connect. */
-  readonly ask?: typeof sendFourLetterWord;
+  readonly ask?: (
+    server: ServerAddress,
+    word: string,
+    timeoutMs: number,
+    onCertificate?: (certificate: PeerCertificate) => void,
+  ) => Promise<WordAnswer>;
 }
 
 /** @returns Undefined if the zoo.cfg cannot be read, or has no port for clients. */
@@ -37,7 +44,8 @@ export async function locateOwnServer(zooCfg: string): Promise<OwnServer | undef
   const usesLoopback = isWildcard(listening.host) && !values["ssl.clientHostnameVerification"];
   return {
     address: usesLoopback ? formatHostAndPort("127.0.0.1", listening.port) : own,
-    ask: (server, word, timeoutMs) => sendFourLetterWord(server, word, timeoutMs, tls),
+    ask: (server, word, timeoutMs, onCertificate) =>
+      sendFourLetterWord(server, word, timeoutMs, tls, onCertificate),
   };
 }
 

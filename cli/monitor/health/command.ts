@@ -6,8 +6,9 @@ const more = `
 For health probes of containers and load balancers: it needs neither a shell nor nc. Works with
 Apache's servers, too. Without -s it checks the server in the installed zoo.cfg or the container's
 server, or else 127.0.0.1:2181. If that server accepts only TLS, it connects with the server's own
-certificate, or with ssl.client.keyStore, and does not check the server's. A server that refuses the
-certificate is healthy, but fails --ready. With -s or a TLS flag, both certificates must be accepted.
+certificate, or with ssl.client.keyStore, and checks only the dates of the server's. If the server's
+has expired, or the server refuses the check's, the server is healthy, but fails --ready. With -s or a
+TLS flag, both certificates must be accepted.
 
 --ready also fails while the server's disk hangs and the others continue without it. If all disks are
 slow, all servers stay ready. Without --ready a slow disk is only a warning.

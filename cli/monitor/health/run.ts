@@ -1,3 +1,4 @@
+import type { PeerCertificate } from "node:tls";
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
 import { srvScheme } from "../../../src/client/connection_string.ts";
 import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
@@ -18,7 +19,8 @@ const certificateRemedy = "--ready needs an answer, and so a client certificate 
 /**
  * Asks one server for its state and prints it in one line.
  *
- * @param mustServe True if a server is not healthy unless it serves clients, and its disk keeps up.
+ * @param mustServe True if a server is not healthy unless it serves clients, its disk keeps up, and its
+ *   certificate is valid now.
  * @throws {CliError} If the address is malformed.
  */
 export async function runHealth(
@@ -35,7 +37,18 @@ export async function runHealth(
     );
   }
   const resolved = await resolveAddress(address);
-  const status = await readStatus(resolved, timeoutMs, ask);
+  let dateProblem: string | undefined;
+  const checkDates = (certificate: PeerCertificate) => dateProblem = findDateProblem(certificate, Date.now());
+  const status = await readStatus(
+    resolved,
+    timeoutMs,
+    ask && ((to, word, ms) => ask(to, word, ms, checkDates)),
+  );
+  // A restart renews no certificate, so only --ready fails. A server that gives no answer fails below.
+  if (dateProblem !== undefined) {
+    if (mustServe) throw failure(`${status.server} is not ready: ${dateProblem}`);
+    writeErr(`zoon: warning: ${status.server}: ${dateProblem}\n`);
+  }
   // A restart would not make the server accept the certificate from its own zoo.cfg.
   if (ask !== undefined && status.refusesClient) {
     if (mustServe) throw failure(`${status.server} ${status.problem}. ${certificateRemedy}`);
@@ -56,6 +69,16 @@ export async function runHealth(
   const [explained] = await addLocalRemedy([resolved], [status], timeoutMs);
   writeErr(`zoon: ${status.server} ${findServerProblem(explained)}\n`);
   return ExitCode.failed;
+}
+
+/** @returns Why a server's certificate is not valid at this time, and the remedy; undefined if it is. */
+function findDateProblem({ valid_from, valid_to }: PeerCertificate, nowMs: number): string | undefined {
+  const [from, to] = [new Date(valid_from), new Date(valid_to)];
+  const remedy = "the file in ssl.keyStore.location: the server reloads it without a restart";
+  if (nowMs > to.getTime()) return `its certificate has expired, at ${to.toISOString()}. Replace ${remedy}`;
+  return nowMs < from.getTime()
+    ? `its certificate is not valid before ${from.toISOString()}. Correct the clock, or replace ${remedy}`
+    : undefined;
 }
 
 /** Uses `ZOON_SERVER` only if it names one server: in a container it may list a whole ensemble. */

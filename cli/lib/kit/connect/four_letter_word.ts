@@ -1,5 +1,6 @@
 /** Sends four-letter words to servers, Apache's and ours. */
 import { connect, isIP } from "node:net";
+import type { PeerCertificate, TLSSocket } from "node:tls";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
 import { describeDialError, doesNotAnswer, isCertificateAlert } from "../../../../src/client/dial_problem.ts";
 import { isRefused, isReset, isTlsRefusal } from "./dial_errors.ts";
@@ -32,6 +33,10 @@ export type WordAnswer =
 const dropsAfterHandshake =
   "ends the connection after the TLS handshake: it may have rejected this client's certificate; see its log";
 
+/** The problem if a server sends an alert before any key exists. It has seen no certificate by then. */
+const refusesHandshake = "refuses the TLS handshake: its cipher suites (ssl.ciphersuites) may not fit " +
+  "its key, or this client; see its log";
+
 /** End of the message for a server that accepts a connection but sends nothing. */
 export const seemsFrozen = "its process is frozen, or this is not its client port";
 
@@ -46,12 +51,14 @@ const answerBytesMax = 16 * 1024 * 1024;
  *
  * @param timeoutMs For everything, from connecting to the last byte.
  * @param tls Null connects without TLS (default: as the flags say).
+ * @param onCertificate Gets the server's certificate, even if the server then refuses this client.
  */
 export function sendFourLetterWord(
   { host, port }: ServerAddress,
   word: string,
   timeoutMs: number,
   tls = getClientTls() ?? null,
+  onCertificate?: (certificate: PeerCertificate) => void,
 ): Promise<WordAnswer> {
   return new Promise((done) => {
     /** True once the server has done its part of a TLS handshake. */
@@ -73,21 +80,32 @@ export function sendFourLetterWord(
     socket.once("lookup", () => step = "connect");
     socket.once("connect", () => step = "answer");
     // With TLS 1.2, a server's reset may come before the event "secureConnect".
-    socket.once("keylog", () => hasKeys = true);
+    socket.on("keylog", () => {
+      hasKeys = true;
+      if (onCertificate === undefined) return;
+      // With TLS 1.3, the first keys precede the certificate.
+      const certificate = (socket as TLSSocket).getPeerCertificate();
+      if (certificate?.raw !== undefined) onCertificate(certificate);
+    });
     socket.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
       if (bytes > answerBytesMax) fail("keeps sending data; is this a ZooKeeper server's client port?");
       else chunks.push(chunk);
     });
     socket.on("error", (error: NodeJS.ErrnoException) => {
-      const isDroppedAfterHandshake = hasKeys && isReset(error);
+      const isDropped = isReset(error), isAlert = isCertificateAlert(error);
+      const problem = hasKeys && isDropped
+        ? dropsAfterHandshake
+        : !hasKeys && isAlert
+        ? refusesHandshake
+        : describeDialError(error);
       settle({
         kind: "problem",
-        problem: isDroppedAfterHandshake ? dropsAfterHandshake : describeDialError(error),
+        problem,
         nothingListens: isRefused(error) || error.code === "ENOTFOUND",
         isTlsRefusal: isTlsRefusal(error),
-        isDropped: isReset(error),
-        refusesClient: isDroppedAfterHandshake || isCertificateAlert(error),
+        isDropped,
+        refusesClient: hasKeys && (isDropped || isAlert),
       });
     });
     socket.on("close", () => settle({ kind: "text", text: Buffer.concat(chunks).toString("utf8") }));
