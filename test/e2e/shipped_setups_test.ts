@@ -69,6 +69,10 @@ test.skipIf(!canMakeMachines)(
     const flags = ["--ca", join(certs, "ca.pem"), "--cert", join(certs, "client.pem")];
     expect(await askDoctor(run, "ZOO.CFG")).toEqual([]);
     expect(await askDoctor(run)).toEqual([]);
+    const { out } = await run("doctor", "--timeout", "60s");
+    expect(out).toContain("note  ensemble: could ask only 1 of the 3 members");
+    expect(out).not.toContain("Nothing found");
+    expect((await run("doctor", "--timeout", "60s", ...flags)).out).not.toContain("could ask only");
     expect(await askDoctor(run, ...flags, "-s", hosts.map((host) => `${host}:2281`).join())).toEqual([]);
     expect(await run("upgrade-check", "ZOO.CFG")).toMatchObject({ code: 0 });
   },

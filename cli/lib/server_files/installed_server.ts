@@ -7,9 +7,18 @@ import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { readNamedFile } from "../kit/files/read_named_file.ts";
 
-/** @returns The servers that `status`, `top` and `doctor` ask by default. */
-export async function chooseDefaultServers(): Promise<string> {
-  const findUsualServers = async () => (await locateInstalledServers())?.all ?? "127.0.0.1:2181";
+/**
+ * @param onInstalled Called if the choice is the installed zoo.cfg.
+ * @returns The servers that `status`, `top` and `doctor` ask by default.
+ */
+export async function chooseDefaultServers(
+  onInstalled?: (addresses: InstalledAddresses) => void,
+): Promise<string> {
+  const findUsualServers = async () => {
+    const installed = await locateInstalledServers();
+    if (installed !== undefined) onInstalled?.(installed);
+    return installed?.all ?? "127.0.0.1:2181";
+  };
   return await chooseServers(undefined, { isVerbose: true, findUsualServers });
 }
 

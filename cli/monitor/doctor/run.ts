@@ -2,6 +2,7 @@ import { chooseDefaultServers } from "../../lib/server_files/installed_server.ts
 import { writeOut } from "../../lib/kit/output.ts";
 import { askOrExplain } from "../../lib/kit/connect/diagnosis.ts";
 import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
+import type { InstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
 import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { checkFiles } from "../../lib/checks/file_checks.ts";
@@ -39,8 +40,9 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
   const { zooCfg, server, log, timeout = answerMsMax, json } = flags;
   const findings = zooCfg === undefined ? [] : await checkFiles(zooCfg, timeout);
   if (log !== undefined) findings.push(...checkLog(log));
+  let gap: Finding | undefined;
   if ((zooCfg === undefined && log === undefined) || server !== undefined) {
-    const hosts = server ?? await chooseDefaultServers();
+    const hosts = server ?? await chooseDefaultServers((installed) => gap = findUnaskedMembers(installed));
     const addresses = await deduplicateServers(readConnectionString(hosts).servers);
     const ask: typeof sendFourLetterWord = (address, word) =>
       word === "srvr"
@@ -62,20 +64,33 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
     ]);
     findings.push(...checkServers(evidence), ...ports.flat());
   }
+  const isWell = gap === undefined && findings.every(({ severity }) => severity === "note");
+  if (gap !== undefined) findings.push(gap);
   findings.sort((one, other) => severities.indexOf(one.severity) - severities.indexOf(other.severity));
   writeOut(
     json === true
       ? `${JSON.stringify({ findings })}\n`
-      : formatFindings(findings, chooseStyler(supportsCursorMovement())),
+      : formatFindings(findings, isWell, chooseStyler(supportsCursorMovement())),
   );
   const worst = findings[0]?.severity ?? "note";
   return { note: 0, warning: 1, error: 2 }[worst];
 }
 
-function formatFindings(findings: readonly Finding[], paint: Paint): string {
+/** @returns A note if the installed zoo.cfg does not lead to every member, as in a pod with TLS. */
+function findUnaskedMembers({ all, memberCount }: InstalledAddresses): Finding | undefined {
+  const asked = all.split(",").length;
+  return asked >= memberCount ? undefined : {
+    severity: "note",
+    where: "ensemble",
+    seen:
+      `could ask only ${asked} of the ${memberCount} members: zoo.cfg has no separate client address for the others`,
+    advice: "name all members with -s. If other machines can reach only their TLS ports, add --ca and --cert",
+  };
+}
+
+function formatFindings(findings: readonly Finding[], isWell: boolean, paint: Paint): string {
   const lines = findings.map(({ severity, where, seen, advice }) =>
     `${paint(styles[severity], severity)}  ${where}: ${seen}\n       → ${advice}\n`
   );
-  const isWell = findings.every(({ severity }) => severity === "note");
   return `${isWell ? "Nothing found.\n" : ""}${lines.join("")}`;
 }

@@ -16,6 +16,8 @@ export interface InstalledAddresses {
   readonly listening: ClientAddress | undefined;
   /** `host:port,host:port…` of all members. */
   readonly all: string;
+  /** Number of `server.N` lines. `all` has fewer addresses if members share one, or have none. */
+  readonly memberCount: number;
   /** `host:port` of each voter; undefined if the quorum is not a simple majority of them. */
   readonly voters: readonly string[] | undefined;
   /** True if these ports speak TLS. */
@@ -61,6 +63,7 @@ export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): Insta
     own,
     listening: addressOf(kind, self),
     all: all.join(",") || own!,
+    memberCount: servers.length,
     voters: groups === undefined ? voters : undefined,
     isSecure,
   };
