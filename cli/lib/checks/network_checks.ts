@@ -10,6 +10,9 @@ import type { AddFinding } from "../servers/finding.ts";
 import { describeBlockedMemberPort } from "./quorum_port_check.ts";
 import { explainTimeout } from "../kit/text/timeouts.ts";
 
+/** An address of a `server.N` line that leads to this machine. */
+type LocalAddress = EnsembleAddress & { readonly id: number };
+
 /**
  * Checks from this machine whether the members of an ensemble can resolve and reach each other.
  *
@@ -25,7 +28,7 @@ export async function checkNetwork(
   isOwn: (address: string) => boolean = isOwnAddress,
 ): Promise<{ readonly hasWrongId: boolean }> {
   const voters = new Map<string, string[]>();
-  const here: number[] = [];
+  const here: LocalAddress[] = [];
   const ownNames: { readonly name: string; readonly host: string; readonly address: string }[] = [];
   let hasRemoteMember = false;
   const { servers } = config.ensemble!.membership;
@@ -51,7 +54,7 @@ export async function checkNetwork(
         add("error", `${name}: the name ${host} has no address`, "add it to DNS or /etc/hosts");
         continue;
       }
-      if (isWildcard(host) || addresses.some(isOwn)) here.push(server.id);
+      if (isWildcard(host) || addresses.some(isOwn)) here.push({ ...address, id: server.id });
       else hasRemoteMember = true;
       const used = chooseListenAddress(addresses, isOwn);
       if (!server.observer && isIP(host) === 0) voters.set(used, [...voters.get(used) ?? [], host]);
@@ -60,7 +63,7 @@ export async function checkNetwork(
       } else if (!config.ensemble!.listenOnAllAddresses) ownNames.push({ name, host, address: used });
     }
   }
-  const hasWrongId = checkOwnId(config, here, add);
+  const hasWrongId = checkOwnId(config, checkWildcards(here, add), add);
   // Members on this machine can connect to a loopback address.
   for (const { name, host, address } of hasRemoteMember ? ownNames : []) {
     checkOwnName(name, host, address, add);
@@ -74,6 +77,31 @@ export async function checkNetwork(
     );
   }
   return { hasWrongId };
+}
+
+/**
+ * Reports a wildcard that came from another machine, with its zoo.cfg. Its line has the same port as the one
+ * member that names this machine. Members that do share a machine have different ports.
+ *
+ * @returns The ids of the members that belong on this machine.
+ */
+function checkWildcards(here: readonly LocalAddress[], add: AddFinding): number[] {
+  const ids = new Set(here.map(({ id }) => id));
+  for (const { id, host, electionPort } of here.filter(({ host }) => isWildcard(host))) {
+    const rivals = here.filter((each) =>
+      each.id !== id && each.electionPort === electionPort && !isWildcard(each.host)
+    );
+    if (rivals.length !== 1) continue;
+    const [rival] = rivals;
+    ids.delete(id);
+    add(
+      "error",
+      `server.${id} (${host}) and server.${rival.id} (${rival.host}) both lead to port ${electionPort} of this machine`,
+      `if this machine is server ${rival.id}, replace ${host} with the host of server ${id}. ` +
+        `Otherwise correct the address of server.${rival.id}`,
+    );
+  }
+  return [...ids];
 }
 
 /**

@@ -136,6 +136,32 @@ test("the id of another machine is reported", async () => {
   );
 });
 
+const twoLines = expect.stringContaining("and server.2 (127.0.0.2) both lead to port 2 of this machine");
+const wrongId = expect.stringContaining("this is server 1, but this machine has the address of server.2:");
+
+test.each([
+  ["the original", 1, "0.0.0.0:1:2 127.0.0.4:1:2 127.0.0.5:1:2", []],
+  ["a copy", 1, "0.0.0.0:1:2 127.0.0.2:1:2 127.0.0.5:1:2", [twoLines, wrongId]],
+  ["a copy with IPv6", 1, "[::]:1:2 127.0.0.2:1:2 127.0.0.5:1:2", [twoLines, wrongId]],
+  ["a copy with its own myid", 2, "0.0.0.0:1:2 127.0.0.2:1:2 127.0.0.5:1:2", [twoLines]],
+  ["a corrected copy", 2, "127.0.0.4:1:2 0.0.0.0:1:2 127.0.0.5:1:2", []],
+  ["one machine", 1, "0.0.0.0:1:2 127.0.0.2:3:4 127.0.0.2:5:6", []],
+  ["one machine with only wildcards", 2, "0.0.0.0:1:2 0.0.0.0:3:4 0.0.0.0:5:6", []],
+  ["one machine with an address for each member", 1, "0.0.0.0:1:2 127.0.0.2:1:2 127.0.0.3:1:2", []],
+])("a wildcard is reported only if it is another machine's: %s", async (_, serverId, addresses, expected) => {
+  const lines = addresses.split(" ").map((address, at) => `server.${at + 1}=${address}`);
+  const { config } = examine([...members(), ...lines]);
+  const errors: string[] = [];
+  await networkChecks.checkNetwork(
+    { ...config, serverId },
+    1,
+    (severity, seen) => void (severity === "error" && errors.push(seen)),
+    (host) => Promise.resolve([host]),
+    (address) => ["127.0.0.2", "127.0.0.3"].includes(address),
+  );
+  expect(errors).toEqual(expected);
+});
+
 test.each([true, false])(
   "the own addresses are tried only with the right myid (wrong: %p)",
   async (hasWrongId) => {
