@@ -3,6 +3,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -11,7 +12,7 @@ import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
 import { binary } from "../../packaging/executable/build.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { runProcessSync } from "../kit/process.ts";
+import { runProcessSync, startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { reserve } from "../kit/reserve.ts";
@@ -132,6 +133,50 @@ test("a tutorial can begin with the sample, which hides no other configuration",
   expect(readFileSync(join(home, "conf/zoo.cfg"), "utf8")).toBe(sh('"$ZOON" server --sample-config').out);
   const apache = install("with a sample", { "conf/zoo_sample.cfg": "tickTime=1" });
   expect(apache.sh("cat conf/zoo_sample.cfg").out).toBe("tickTime=1");
+});
+
+test("while dataDir is the sample's, a start and a stop say where it leads, and status does not", async () => {
+  const { home, write, sh } = install("sample's dataDir", { "elsewhere/file": "" });
+  expect(sh('"$ZOON" install-links bin').out).toContain("set dataDir to an absolute path");
+  const sample = readFileSync(join(home, "conf/zoo_sample.cfg"), "utf8")
+    .replace("clientPort=2181", `clientPort=${await freePort()}\nclientPortAddress=127.0.0.1`);
+  write("conf/zoo.cfg", sample);
+  const countWarnings = (line: string, place = home) =>
+    sh(line).err.split(`now leads to ${realpathSync(place)}/zoon-data. Earlier data lies below`).length - 1;
+  const counts = [
+    countWarnings("zkServer.sh restart"),
+    countWarnings("zkServer.sh start"),
+    countWarnings("zkServer.sh start-foreground"),
+    countWarnings("zkServer.sh status"),
+    countWarnings("cd elsewhere && zkServer.sh stop", join(home, "elsewhere")),
+  ];
+  write("conf/zoo.cfg", sample.replace("./zoon-data", join(home, "zoon-data")));
+  expect(sh("cd elsewhere && zkServer.sh stop")).toMatchObject({
+    out: "Stopping zookeeper ... STOPPED\n",
+    err: `Using config: ${home}/conf/zoo.cfg\n`,
+  });
+  expect(counts).toEqual([1, 1, 1, 0, 1]);
+});
+
+test("if the pid file names the server's parent, stop ends the server, and sends the parent no signal", async () => {
+  const { home, write, sh } = install("parent", {});
+  write("conf/zoo.cfg", `dataDir=${home}/data\nclientPort=0\nclientPortAddress=127.0.0.1\n`);
+  const script = 'trap "echo signal" TERM; "$0" start-foreground; echo "ended with $?"';
+  // Like that of sudo, this parent's command line ends with the server's.
+  const likeServer = ["org.apache.zookeeper.server.quorum.QuorumPeerMain", join(home, "conf/zoo.cfg")];
+  await using parent = startProcess(["sh", "-c", script, join(home, "bin/zkServer.sh"), ...likeServer]);
+  await parent.line(/^ready/);
+  write("data/zookeeper_server.pid", `${parent.pid}`);
+  expect(sh("zkServer.sh start").out).toContain("already running");
+
+  // The lock in a copy of the data does not lead to the original's server.
+  write("copy/zoo.cfg", `dataDir=${home}/copy/data\n`);
+  sh("cp -R data copy && zkServer.sh --config copy stop");
+  expect(sh("zkServer.sh start").out).toContain("already running");
+
+  expect(sh("zkServer.sh stop").out).toBe("Stopping zookeeper ... STOPPED\n");
+  await parent.printed("ended with 0");
+  expect(parent.out).not.toMatch(/^signal$/m);
 });
 
 test("the status of a member without a quorum says that it waits, and names no role", async () => {

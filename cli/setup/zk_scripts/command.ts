@@ -14,7 +14,8 @@ Run it again for a moved or copied directory: a script that dash sources cannot 
 Examples:
   $ sudo zoon install-links /usr/local/bin
   $ zoon install-links bin
-  $ cp conf/zoo_sample.cfg conf/zoo.cfg && bin/zkServer.sh start`;
+  $ sed "s,^dataDir=.*,dataDir=$PWD/data," conf/zoo_sample.cfg > conf/zoo.cfg
+  $ bin/zkServer.sh start`;
 
 /** `zoon install-links DIR`: installs replacements for ZooKeeper's scripts under their usual names. */
 export function defineInstallLinksCommand() {

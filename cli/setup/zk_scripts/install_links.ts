@@ -48,7 +48,7 @@ const systemPrefixes = ["/", "/usr", "/usr/local"];
  * Writes `conf/zoo_sample.cfg` next to a directory `bin`, as ZooKeeper's archive has it. A sample that is
  * there stays.
  *
- * @returns A line that says where the sample is, or how to get it.
+ * @returns A text that says where the sample is, or how to get it.
  */
 function installSample(directory: string): string {
   const printIt = "For a sample zoo.cfg, run: zoon server --sample-config";
@@ -64,7 +64,7 @@ function installSample(directory: string): string {
   } catch (error) {
     return `Cannot write ${path}: ${describeFileError(error)}. ${printIt}`;
   }
-  return `${path} is a sample zoo.cfg`;
+  return `${path} is a sample zoo.cfg\nIn your copy, set dataDir to an absolute path, such as /var/lib/zookeeper`;
 }
 
 function isThirdPartyFile(path: string): boolean {

@@ -24,9 +24,11 @@ import {
   findLockHolderPid,
   findRunningServerPid,
   findServerZooCfg,
+  isLockedHere,
   realPath,
 } from "../../lib/server_files/data_user.ts";
 import { loadOwnTls } from "../../lib/server_files/own_server.ts";
+import { sampleConfig } from "../../lib/server_files/sample_config.ts" with { type: "macro" };
 import {
   findInstallationRoot,
   hasOwnConf,
@@ -56,6 +58,7 @@ export async function runZkServer(
   if (action === "version") return printAndSucceed(`Apache ZooKeeper, version ${zookeeperVersion}\n`);
   const zooCfg = resolveConfigPath(file);
   writeErr(`Using config: ${zooCfg}\n`);
+  if (["start", "start-foreground", "restart", "stop"].includes(action ?? "")) warnOfSampleDataDir(zooCfg);
   switch (action) {
     case "start-foreground":
       if (process.platform !== "win32") {
@@ -79,6 +82,30 @@ export async function runZkServer(
     default:
       writeErr(usage);
       return ExitCode.done;
+  }
+}
+
+/**
+ * Install scripts replace the `/tmp/zookeeper` of Apache's sample, which leaves our sample's `dataDir` as it
+ * is. The data and the pid file then depend on the current directory.
+ */
+function warnOfSampleDataDir(zooCfg: string): void {
+  const dataDir = readDataDirLeniently(zooCfg);
+  if (dataDir === undefined || !sampleConfig().split("\n").includes(`dataDir=${dataDir}`)) return;
+  writeErr(
+    `zoon: warning: dataDir=${dataDir} is still the sample's. It is relative, and now leads to ` +
+      `${toAbsolutePath(dataDir)}. Earlier data lies below the directory in which the server was started ` +
+      `then. In ${zooCfg}, set dataDir to the absolute path of your data\n`,
+  );
+}
+
+/** @returns Undefined if zoo.cfg cannot be read. With `ZOOPIDFILE`, `stop` works without it. */
+function readDataDirLeniently(zooCfg: string): string | undefined {
+  try {
+    return readZooCfgValues(zooCfg).dataDir;
+  } catch (error) {
+    if (error instanceof CliError) return undefined;
+    throw error;
   }
 }
 
@@ -120,6 +147,19 @@ function readPidFile(path: string): number | undefined {
 }
 
 /**
+ * The lock of the data comes first, since a pid file may name a process around the server: a shell, `su`, or
+ * the command from npm.
+ *
+ * @param pid The number in the pid file.
+ * @returns The process of the server; undefined if it does not run.
+ */
+function findServerPid(pid: number, zooCfg: string, pidFile: string): number | undefined {
+  const dataDir = readDataDirLeniently(zooCfg);
+  if (dataDir !== undefined && isLockedHere(dataDir)) return findLockHolderPid(dataDir);
+  return isServerRunning(pid, zooCfg, pidFile) ? pid : undefined;
+}
+
+/**
  * True if the process in a pid file is still the server of that file. After a restart of the machine or the
  * container, its id may belong to any other process, also to another server.
  */
@@ -152,9 +192,10 @@ async function start(zooCfg: string): Promise<ExitCode> {
     );
   }
   const path = resolvePidFilePath(zooCfg);
-  const pid = readPidFile(path);
+  const noted = readPidFile(path);
+  const pid = noted === undefined ? undefined : findServerPid(noted, zooCfg, path);
   writeOut("Starting zookeeper ... ");
-  if (pid !== undefined && isServerRunning(pid, zooCfg, path)) {
+  if (pid !== undefined) {
     writeOut(`already running as process ${pid}.\n`);
     return ExitCode.failed;
   }
@@ -212,10 +253,11 @@ function openLog(
 
 async function stop(zooCfg: string): Promise<ExitCode> {
   const path = resolvePidFilePath(zooCfg);
-  const pid = readPidFile(path);
+  const noted = readPidFile(path);
   writeOut("Stopping zookeeper ... ");
-  if (pid === undefined) return printAndSucceed(`no zookeeper to stop (could not find file ${path})\n`);
-  if (isServerRunning(pid, zooCfg, path)) {
+  if (noted === undefined) return printAndSucceed(`no zookeeper to stop (could not find file ${path})\n`);
+  const pid = findServerPid(noted, zooCfg, path);
+  if (pid !== undefined) {
     askToStop(pid, path);
     const dueMs = performance.now() + stopMs;
     while (isProcessRunning(pid) && performance.now() < dueMs) await Bun.sleep(20);
