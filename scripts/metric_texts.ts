@@ -59,7 +59,7 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
     ["zoon_sequence_numbers_left", "appears once a znode has used half of its sequence numbers"],
     ["quota_count_usage_per_namespace quota_count_limit_per_namespace", "znodes under quotas, and their limit"],
     ["quota_bytes_usage_per_namespace quota_bytes_limit_per_namespace", "the same for bytes"],
-    ["quota_exceeded_error_per_namespace", "writes refused by a quota"],
+    ["quota_exceeded_error_per_namespace", "writes refused by a quota; in an ensemble, the leader counts them"],
     ["watch_count", "watches of this server's clients"],
     ["node_created_watch_count node_deleted_watch_count node_changed_watch_count node_children_watch_count",
       "watches that one change fired"],

@@ -167,7 +167,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * @throws {JuteError} If the body cannot be decoded.
    */
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
-    const { preparation, host, metrics } = this.#options;
+    const { preparation, host } = this.#options;
     // Leave the write pending: the next leader will handle it.
     if (this.#stepDownIfDue()) return ErrorCode.ok;
     if (this.#state === "rollingBack") return ErrorCode.systemError;
@@ -178,8 +178,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (session.owner !== connection) return ErrorCode.sessionMoved;
     if (op === multi) request.partCodes = listOpCodes(op, body);
     preparation.prepare(op, connection, request.xid, body, host.turn.wallMs);
-    const { quotaExceededAt } = preparation;
-    if (quotaExceededAt !== null) metrics.quotaExceeded.add(quotaExceededAt.split("/")[1], 1);
+    this.#countQuotaRefusal();
     const proposal = new Proposal(preparation, host.turn.nowMs);
     proposal.op = op;
     proposal.client = connection;
@@ -210,6 +209,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       if (session !== null) session.heardMs = host.turn.nowMs;
       try {
         preparation.prepare(op!, request, cxid, body, host.turn.wallMs);
+        this.#countQuotaRefusal();
       } catch (thrown) {
         if (!(thrown instanceof JuteError)) throw thrown;
         error = ErrorCode.marshallingError;
@@ -224,6 +224,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       proposal.session = session;
     }
     this.#propose(proposal, session);
+  }
+
+  /** Counts the write that was just prepared, if a hard quota has refused it. */
+  #countQuotaRefusal(): void {
+    const { preparation: { quotaExceededAt }, metrics } = this.#options;
+    if (quotaExceededAt !== null) metrics.quotaExceeded.add(quotaExceededAt.split("/")[1], 1);
   }
 
   /** Proposes the session of a learner's client. */
