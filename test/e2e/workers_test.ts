@@ -226,3 +226,21 @@ describe.skipIf(process.platform !== "linux")("three servers of two processes", 
     await again.close();
   });
 });
+
+test("SIGQUIT, SIGUSR1 and SIGUSR2 stop neither a server nor its workers, and each is logged once", async () => {
+  const server = await startWorkers(2, makeTempPath());
+  const sessions = await sessionsOfAll(server, 2);
+  const processes = [...childrenOf(server.pid), server.pid];
+  for (const signal of ["SIGQUIT", "SIGUSR1", "SIGUSR2"]) {
+    for (const pid of processes) process.kill(pid, signal);
+    await server.until(`${signal} in the log`, () => server.err.includes(signal));
+    for (const session of sessions) expect((await session.create(`/${signal}${session.id}`)).name).toBe("OK");
+  }
+  const { code, err } = await server.stop();
+  expect(code).toBe(0);
+  expect(err.match(/SIG(?:QUIT|USR\d).*/g)).toEqual([
+    expect.stringMatching(/^SIGQUIT is ignored: .*no JVM.*zoon status/),
+    expect.stringMatching(/^SIGUSR1 is ignored/),
+    expect.stringMatching(/^SIGUSR2 is ignored/),
+  ]);
+});

@@ -8,6 +8,7 @@ import { chooseListenAddress } from "../../../src/io/network/address.ts";
 import { answersOnLoopback } from "../../../src/io/network/loopback_probe.ts";
 import { systemNames } from "../../../src/io/network/system_names.ts";
 import { findMemoryLimit } from "../../../src/io/process/memory_limit.ts";
+import { operatorSignals } from "../../../src/io/process/operator_signals.ts";
 import type { Notify } from "../../../src/io/process/service_manager.ts";
 import { processStatus } from "../../../src/io/process_info.ts";
 import { type RunningServer, serve } from "../../../src/io/serve.ts";
@@ -34,6 +35,7 @@ const halfStartedMs = 500;
 export async function runServer(file: string | undefined, flags: ServerFlags): Promise<void> {
   const { logger, drain } = openStderrLog(flags.logLevel, flags.logFormat);
   const stopAsked = waitForStopRequest(flags.exitWithParent === true, logger);
+  ignoreOperatorSignals(logger);
   const { config, notices } = load(file, flags);
   checkOpenFileLimit(config);
   const workers = readWorkers(flags, config);
@@ -224,6 +226,15 @@ function waitForStopRequest(exitWithParent: boolean, logger: Logger): Promise<st
       resolve(reason);
     }, () => logger.warn(nothingToReload));
   });
+}
+
+function ignoreOperatorSignals(logger: Logger): void {
+  for (const signal of operatorSignals) {
+    const reason = signal === "SIGQUIT"
+      ? 'Zoon has no JVM, and so no thread dump. "zoon status" shows the state of this server'
+      : "it has no meaning for this server. SIGTERM stops the server";
+    process.on(signal, () => logger.warn(`${signal} is ignored: ${reason}`));
+  }
 }
 
 function formatReadyLine(server: RunningServer, mode: string, config: ServerConfig, json: boolean): string {

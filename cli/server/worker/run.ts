@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { openStderrLog } from "../../../src/io/log_sink.ts";
+import { operatorSignals } from "../../../src/io/process/operator_signals.ts";
 import { processStatus } from "../../../src/io/process_info.ts";
 import {
   createWorkerLogger,
@@ -20,8 +21,8 @@ export async function runServerWorker(): Promise<void> {
   let end!: () => void;
   const ended = new Promise<"ended">((resolve) => end = () => resolve("ended"));
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, end);
-  // `systemctl kill` sends SIGHUP to all processes. Only the main process acts on it.
-  process.on("SIGHUP", () => {});
+  // `systemctl kill` and `pkill` send a signal to all processes. Only the main process acts on these.
+  for (const signal of ["SIGHUP", ...operatorSignals] as const) process.on(signal, () => {});
   const orders = await readAndCheckOrders(() => {
     isOver = true;
     end();
