@@ -118,6 +118,11 @@ export function isUnknownCommand(first = "help"): boolean {
   return first !== "help" && !first.startsWith("-") && !names.includes(first);
 }
 
+/** @param first The first argument of `zoon`. */
+export function isHiddenCommand(first = ""): boolean {
+  return Object.hasOwn(hidden, first);
+}
+
 /** All commands of `zoon`: those in the help, by heading, and the hidden ones. */
 export interface Commands {
   readonly groups: Readonly<Record<string, readonly CommandUnknownOpts[]>>;

@@ -1,9 +1,9 @@
 #!/usr/bin/env bun
 // Reads the id of the parent process before any command is loaded.
-import "../src/io/process/parent_process.ts";
+import { stopWithNpmCommand } from "../src/io/process/parent_process.ts";
 import { scheduleNormalJitPolicy } from "../src/io/process/jit_policy.ts";
 import { addPriority } from "../src/io/process/journal.ts";
-import { changingCommands, isUnknownCommand, loadCommands } from "./command_table.ts";
+import { changingCommands, isHiddenCommand, isUnknownCommand, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./lib/kit/errors.ts";
 import { continueIfOutputFails, hasOutputFailed, printedWarnings, writeErr } from "./lib/kit/output.ts";
 import { failIfUnfinished } from "./lib/kit/process/unfinished.ts";
@@ -34,12 +34,25 @@ async function routeHelp(words: string[]): Promise<string[]> {
   return (await import("./setup/guide/command.ts")).toGuideArguments(words.slice(1)) ?? words;
 }
 
+/** The runtime has replaced bytes that are not UTF-8. No argument is printed, since it may be a password. */
+function warnOfReplacedBytes(words: readonly string[]): void {
+  // Apache's zkCli.sh replaces such bytes in silence.
+  if (isHiddenCommand(words[0]) || words[1] === "--as-zkcli") return;
+  if (!words.some((word) => word.includes("\ufffd"))) return;
+  writeErr(
+    "zoon: warning: an argument contains U+FFFD, so it was probably not UTF-8. " +
+      "Set the terminal to UTF-8, or convert the text with iconv\n",
+  );
+}
+
 async function main(): Promise<void> {
   scheduleNormalJitPolicy();
+  if (Bun.isMainThread) stopWithNpmCommand();
   const given = process.argv.slice(2);
   // A thread has the name of its process, but arguments of its own.
   const words = await routeHelp(Bun.isMainThread ? await resolveArguments(process.argv0, given) : given);
   if (changingCommands.has(words[0])) continueIfOutputFails();
+  warnOfReplacedBytes(words);
   const { groups, hidden } = await loadCommands(words[0]);
   const advice = isUnknownCommand(words[0])
     ? (await import("./first_guesses.ts")).adviseOnUnknownCommand(words)

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /** The command `zoon` of the npm package: runs on Node, and starts the program itself with Bun. */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import process from "node:process";
+import { operatorSignals } from "../../src/io/process/operator_signals.ts";
 import { onParentEnd } from "../../src/io/process/parent_process.ts";
 import { resolveZoonCommand } from "../../src/io/zoon_program.ts";
 
@@ -10,26 +11,30 @@ const stop = (error: unknown): never => {
   process.exit(1);
 };
 
+function endBySignal(signal: NodeJS.Signals): void {
+  process.removeAllListeners(signal);
+  process.kill(process.pid, signal);
+}
+
+let child: ChildProcess | undefined;
+// Listen before Bun is fetched: without a listener, SIGUSR1 opens Node's debugger.
+for (const signal of ["SIGTERM", "SIGHUP", ...operatorSignals] as const) {
+  process.on(signal, () => child === undefined ? endBySignal(signal) : child.kill(signal));
+}
+
 resolveZoonCommand((message) => console.error(message)).then(([executable, ...words]) => {
   const isNpx = process.env.npm_command === "exec";
-  const child = spawn(executable, [...words, ...process.argv.slice(2)], {
+  const zoon = child = spawn(executable, [...words, ...process.argv.slice(2)], {
     stdio: "inherit",
-    env: { ...process.env, ZOON_CALLED_AS: isNpx ? "npx zoon" : "zoon" },
+    env: { ...process.env, ZOON_CALLED_AS: isNpx ? "npx zoon" : "zoon", ZOON_NODE_PID: `${process.pid}` },
   });
-  child.on("error", stop);
-  const signals = ["SIGTERM", "SIGHUP", "SIGINT"] as const;
-  for (const signal of signals) {
-    process.on(signal, () => {
-      // Ctrl-C on a terminal reaches the child by itself, and a second signal would end it without a clean
-      // stop.
-      if (signal !== "SIGINT" || !process.stdin.isTTY) child.kill(signal);
-    });
-  }
-  child.on("exit", (code, signal) => {
-    if (signal === null) process.exit(code ?? 1);
-    for (const each of signals) process.removeAllListeners(each);
-    process.kill(process.pid, signal);
+  zoon.on("error", stop);
+  process.on("SIGINT", () => {
+    // Ctrl-C on a terminal reaches the child by itself, and a second signal would end it without a clean
+    // stop.
+    if (!process.stdin.isTTY) zoon.kill("SIGINT");
   });
+  zoon.on("exit", (code, signal) => signal === null ? process.exit(code ?? 1) : endBySignal(signal));
   // npx passes no signals on. When it ends, this program must end, too.
-  if (isNpx) onParentEnd(() => child.kill("SIGTERM"));
+  if (isNpx) onParentEnd(() => zoon.kill("SIGTERM"));
 }).catch(stop);

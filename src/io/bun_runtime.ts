@@ -2,7 +2,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
-import { delimiter, dirname, join } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import process from "node:process";
 
 /** With this variable set, the `zoon` executable behaves like its embedded Bun runtime. */
@@ -43,7 +43,7 @@ export async function findBun(
   if (isCompatibleVersion(process.versions.bun, version)) return process.execPath;
   const installed = findInstalledBun(packageRoot);
   if (installed !== undefined && isCompatibleVersion(readVersion(installed), version)) return installed;
-  const home = join(cache, `bun-${version}`);
+  const home = resolve(cache, `bun-${version}`);
   const cached = getBunExecutablePath(join(home, "node_modules", "bun"));
   if (existsSync(cached)) return cached;
   const found = [...findInPath("bun"), ...executables].find((executable) =>
@@ -121,11 +121,26 @@ export function npmCommand(): readonly string[] {
   return path === undefined ? ["npm"] : ["node", path];
 }
 
+/** Variables that name a file or directory for npm or Node. npm takes its own in either letter case. */
+const pathVariable =
+  /^(?:npm_config_(?:userconfig|globalconfig|cafile|cache)|NODE_EXTRA_CA_CERTS|HOME|TMPDIR)$/i;
+
+/** Makes relative paths absolute, because npm runs in another directory. npm itself expands `~` and `${…}`. */
+function resolvePathVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(
+    Object.entries(env).map(([name, value = ""]) => [
+      name,
+      pathVariable.test(name) && /^[^~$]/.test(value) ? resolve(value) : value,
+    ]),
+  );
+}
+
 function run(command: readonly string[], args: readonly string[], cwd: string): Promise<void> {
   const [executable, ...words] = [...command, ...args];
   return new Promise((done, fail) => {
     const child = spawn(executable, words, {
       cwd,
+      env: resolvePathVariables(process.env),
       // Keep stdout free for the program that will be started afterwards.
       stdio: ["ignore", "ignore", "inherit"],
     });

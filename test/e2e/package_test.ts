@@ -12,10 +12,12 @@ import {
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import manifest from "../../package.json";
 import { packForNpm } from "../../packaging/release/build.ts";
-import { runProcessSync } from "../kit/process.ts";
+import { freePort } from "../../src/local_ensemble/free_port.ts";
+import { runProcess, runProcessSync, startProcess } from "../kit/process.ts";
 import { reserve } from "../kit/reserve.ts";
-import { startServer } from "../kit/server.ts";
+import { readyPattern, startServer } from "../kit/server.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { locateStore } from "../kit/tls_stores.ts";
 import { zoonBinary } from "../kit/zoon.ts";
@@ -27,6 +29,7 @@ const root = resolve(import.meta.dir, "../..");
 const bin = join(root, "node_modules", ".bin");
 const project = makeTempDir();
 const installed = join(project, "node_modules", "zoon");
+const npmCommand = join(project, "node_modules", ".bin", "zoon");
 const env = { PATH: `${bin}:${process.env.PATH}`, NO_COLOR: "1", XDG_CACHE_HOME: join(project, "cache") };
 let server: TestServer;
 
@@ -277,7 +280,7 @@ function makeForeignProject(): { readonly cwd: string; readonly ran: string } {
 
 test.each([
   ["the executable", zoonBinary],
-  ["the command from npm", join(project, "node_modules", ".bin", "zoon")],
+  ["the command from npm", npmCommand],
 ])("%s and its children obey no file of the current directory", (_, zoon) => {
   const { cwd, ran } = makeForeignProject();
   const runThere = (...words: string[]) => runProcessSync([zoon, ...words], { cwd, env, mustSucceed: true });
@@ -295,4 +298,91 @@ test("zoon/testing runs no code of the current directory", () => {
   writeFileSync(file, 'import { startEnsemble } from "zoon/testing";\nawait startEnsemble({ servers: 1 });');
   runProcessSync(["node", file], { cwd, env, mustSucceed: true });
   expect(existsSync(ran)).toBe(false);
+});
+
+const startFromNpm = (...words: string[]) =>
+  startProcess([npmCommand, ...words], { cwd: makeTempDir(), env });
+
+test.each([[[]], [["--exit-with-parent"]]])(
+  "a server with the flags %j gets the signals of the command from npm, and stops cleanly if that is killed",
+  async (flags) => {
+    const node = startFromNpm("server", "--client-port", "0", ...flags);
+    await node.line(readyPattern);
+    for (const signal of ["SIGQUIT", "SIGUSR1", "SIGUSR2"] as const) {
+      node.signal(signal);
+      await node.until(`${signal} in the log`, () => node.err.includes(`${signal} is ignored`));
+    }
+    // The output ends only when the server has closed it, too.
+    const { err } = await node.kill();
+    expect(err).toMatch(/Stopping.*Stopped/s);
+    expect(err).not.toContain("Debugger");
+  },
+);
+
+test("the command of zoon lock gets SIGTERM if the command from npm is killed", async () => {
+  const script = 'trap "echo terminated; exit" TERM; echo held; while :; do sleep 0.05; done';
+  const node = startFromNpm("lock", "-s", server.address, "/killed", "--", "sh", "-c", script);
+  await node.printed("held");
+  expect((await node.kill()).out).toBe("held\nterminated\n");
+});
+
+test("a daemon that the command from npm has started outlives that command", async () => {
+  const home = makeTempDir();
+  const zooCfg = join(home, "zoo.cfg");
+  writeFileSync(zooCfg, `dataDir=${home}\nclientPort=${await freePort()}\nclientPortAddress=127.0.0.1\n`);
+  const runScript = (word: string) =>
+    runProcess([npmCommand, "zk-server", word, zooCfg], { cwd: home, env: { ...env, ZOO_LOG_DIR: home } });
+  await runScript("start");
+  try {
+    // This server needs as long to notice the end of its parent as the daemon would.
+    const other = startFromNpm("server", "--client-port", "0");
+    await other.line(readyPattern);
+    await other.kill();
+    expect((await runScript("status")).out).toContain("Mode: standalone");
+  } finally {
+    await runScript("stop");
+  }
+});
+
+test("Bun is fetched with relative paths in variables, and without the current directory's .npmrc", async () => {
+  const cwd = makeTempDir();
+  const version = manifest.devDependencies.bun;
+  for (const directory of ["package/bin", "path"]) mkdirSync(join(cwd, directory), { recursive: true });
+  writeFileSync(join(cwd, "package/package.json"), JSON.stringify({ name: "bun", version }));
+  writeFileSync(join(cwd, "package/bin/bun.exe"), '#!/bin/sh\nexec "$REAL_BUN" "$@"\n', { mode: 0o755 });
+  runProcessSync(["tar", "czf", "bun.tgz", "package"], { cwd, mustSucceed: true });
+  const asked: string[] = [];
+  using registry = Bun.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    fetch({ url }) {
+      asked.push(new URL(url).pathname);
+      if (url.endsWith(".tgz")) return new Response(Bun.file(join(cwd, "bun.tgz")));
+      const release = { name: "bun", version, dist: { tarball: `${url}.tgz` } };
+      return Response.json({ name: "bun", versions: { [version]: release } });
+    },
+  });
+  writeFileSync(join(cwd, "own.npmrc"), `registry=${registry.url}own/\nupdate-notifier=false\n`);
+  for (const name of [".npmrc", "global.npmrc"]) {
+    writeFileSync(join(cwd, name), `registry=${registry.url}other/\n`);
+  }
+  // A PATH without Bun.
+  symlinkSync(run("node", "--print", "process.execPath").trim(), join(cwd, "path/node"));
+  symlinkSync(Bun.which("npm")!, join(cwd, "path/npm"));
+  const fetched = await runProcess([npmCommand, "--version"], {
+    cwd,
+    replacesEnv: true,
+    env: {
+      PATH: join(cwd, "path"),
+      HOME: join(cwd, "home"),
+      REAL_BUN: process.execPath,
+      XDG_CACHE_HOME: "cache",
+      NPM_CONFIG_USERCONFIG: "own.npmrc",
+      // If own.npmrc is ignored, npm must still ask no other machine.
+      NPM_CONFIG_GLOBALCONFIG: join(cwd, "global.npmrc"),
+    },
+  });
+  expect(fetched).toMatchObject({ code: 0, out: expect.stringMatching(/^zoon /) });
+  expect(new Set(asked)).toEqual(new Set(["/own/bun", "/own/bun.tgz"]));
+  expect(readdirSync(join(cwd, "cache", "zoon"))).toEqual([`bun-${version}`]);
 });

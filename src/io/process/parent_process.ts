@@ -6,6 +6,7 @@ const checkMs = 250;
 /** Read as early as possible: an orphan gets another parent, which it cannot tell from its first. */
 const parent = process.ppid;
 let isPipeClosed = false;
+let timer: ReturnType<typeof setInterval> | undefined;
 
 /**
  * Counts the end of stdin as the end of the parent, which must keep that pipe open. Unlike the parent's id,
@@ -15,9 +16,21 @@ export function watchParentPipe(): void {
   process.stdin.once("end", () => isPipeClosed = true).resume().unref?.();
 }
 
-/** Calls `onEnd` once, when the parent of this process has ended. It does not keep this process alive. */
+/**
+ * Stops this process as SIGTERM does if its parent is the npm package's command, and that is killed. Processes
+ * further down inherit the variable, but have another parent. So a daemon among them stays.
+ */
+export function stopWithNpmCommand(): void {
+  if (process.env.ZOON_NODE_PID === `${parent}`) onParentEnd(() => process.kill(process.pid, "SIGTERM"));
+}
+
+/**
+ * Calls `onEnd` once, when the parent of this process has ended. It does not keep this process alive. A later
+ * call replaces an earlier one, since a second request to stop would cut the clean-up short.
+ */
 export function onParentEnd(onEnd: () => void): void {
-  const timer = setInterval(() => {
+  clearInterval(timer);
+  timer = setInterval(() => {
     // Windows does not reparent an orphan, so its parent id never changes.
     const isRunning = process.platform === "win32" ? isProcessRunning(parent) : process.ppid === parent;
     if (isRunning && !isPipeClosed) return;
