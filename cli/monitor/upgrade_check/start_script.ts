@@ -59,7 +59,7 @@ const notForServer = [
   // The branches for commands that start no server.
   /^[ \t]*(?:status|print-cmd|stop|version|upgrade)\).*?;;/gms,
   // Apache's own flag for ZOO_DATADIR_AUTOCREATE_DISABLE. Zoon obeys that variable.
-  /\b(?:ZOO_DATADIR_AUTOCREATE=|flags=\()"-Dzookeeper\.datadir\.autocreate=false"/g,
+  /(?:_AUTOCREATE=|\bflags=\()"-Dzookeeper\.datadir\.autocreate=false"/g,
 ];
 
 /** A `-D` flag: in quotes as a whole, with its value in quotes, or without quotes. */
