@@ -125,7 +125,7 @@ export function npmCommand(): readonly string[] {
 const pathVariable =
   /^(?:npm_config_(?:userconfig|globalconfig|cafile|cache)|NODE_EXTRA_CA_CERTS|HOME|TMPDIR)$/i;
 
-/** Makes relative paths absolute, because npm runs in another directory. npm itself expands `~` and `${…}`. */
+/** Makes relative paths absolute, since npm runs in another directory. npm itself expands `~` and `${…}`. */
 function resolvePathVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(env).map(([name, value = ""]) => [

@@ -17,8 +17,8 @@ export function watchParentPipe(): void {
 }
 
 /**
- * Stops this process as SIGTERM does if its parent is the npm package's command, and that is killed. Processes
- * further down inherit the variable, but have another parent. So a daemon among them stays.
+ * If the npm package's command has started this process, sends this process SIGTERM when that command ends.
+ * The children of this process inherit the variable, but have another parent. So a daemon among them stays.
  */
 export function stopWithNpmCommand(): void {
   if (process.env.ZOON_NODE_PID === `${parent}`) onParentEnd(() => process.kill(process.pid, "SIGTERM"));
