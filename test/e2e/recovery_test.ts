@@ -151,11 +151,25 @@ test("initialize never gives up what can be read, and the advice leads to a repa
   hurt(ensemble.member(2).versionDir);
   for (const id of [1, 2]) writeFileSync(join(ensemble.member(id).dataDir, "initialize"), "");
   start(1, 2);
-  const [, words] = /`zoon (backup repair .*)`/.exec(await advice(2, "backup repair"))!;
+  const told = await advice(2, "backup repair");
+  expect(told).toContain("put the missing files back on server 2 and restart");
+  const [, words] = /`zoon (backup repair .*)`/.exec(told)!;
   await down(1, 2);
   expect((await zoon(...words.split(" "))).code).toBe(0);
   await ensemble.start(1, 2);
   await expectZnodes(1, "a");
+});
+
+test("the advice for a lost server names the other server, whose files are missing", async () => {
+  await begin();
+  await down(1, 2, 3);
+  ensemble.member(2).wipe();
+  start(1, 2);
+  const ifLost = "start server 3. If it is lost for good, and not just cut off: ";
+  await advice(1, "touch DATADIR/initialize");
+  for (const id of [1, 2]) {
+    expect(await advice(id, ifLost)).toContain(`${ifLost}put the missing files back on server 2 and restart`);
+  }
 });
 
 test("a server that had more waits for a person, and says what that gives up", async () => {
@@ -200,6 +214,28 @@ test("the advice to move another history away can be followed again and again", 
     await expectZnodes(3, name);
   }
   expect(readdirSync(ensemble.member(3).dataDir).filter((name) => name.includes(".kept-"))).toHaveLength(2);
+});
+
+test("the advice to keep another history that is damaged begins with a repair", async () => {
+  await begin();
+  await down(1, 2, 3);
+  hurt(ensemble.member(3).versionDir);
+  for (const id of [1, 2]) {
+    ensemble.member(id).wipe();
+    writeFileSync(join(ensemble.member(id).dataDir, "initialize"), "");
+  }
+  await ensemble.start(1, 2);
+  await create(1, "/b");
+  start(3);
+  const told = await advice(3, "the history differs");
+  const [, words] = /To keep that data instead, stop all servers, .*`zoon (backup repair .*)`/.exec(told)!;
+  await down(1, 2, 3);
+  const backup = `${makeTempPath()}.gz`;
+  expect((await zoon(...words.split(" "))).code).toBe(0);
+  expect((await zoon("backup", "save", zooCfg(3), backup)).code).toBe(0);
+  expect((await zoon("backup", "restore", "--move-old", backup, ...[1, 2, 3].map(zooCfg))).code).toBe(0);
+  await ensemble.start();
+  await expectZnodes(1, "a");
 });
 
 test("status names the log and the whitelist if a server may not say why it waits", async () => {

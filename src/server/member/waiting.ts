@@ -208,14 +208,16 @@ export class Waiting {
 
   /** Formats a step. Paths are filled in only for this server; the others show theirs in their own advice. */
   #formatStep({ action, servers }: Step): string {
-    const { config, dirs, world } = this.#core;
+    const { config, database, dirs, world } = this.#core;
     const isHere = servers.includes(config.serverId!);
     const path = (own: string | undefined, other: string) =>
       isHere && own ? quoteForShell(world.absolutePath(own)) : other;
     const zooCfg = path(config.configFile ?? config.storage.dataDir, "ZOO.CFG");
     const where = formatServers(servers);
+    const putBack = `put the missing files back on ${where} and restart`;
     const run = (command: string) =>
       `run \`${command}\`${isHere && servers.length > 1 ? " (each with its own path)" : ""}`;
+    const repair = `stop all servers, on ${where} ${run(`zoon backup repair ${zooCfg}`)}`;
     switch (action) {
       case "wait": {
         const leader = this.#unreached();
@@ -231,13 +233,11 @@ export class Waiting {
         return "add this server to the list of members, by reconfig or in each zoo.cfg";
       case "initialize": {
         const marker = path(`${parentOf(dirs.snapshots)}/initialize`, "DATADIR/initialize");
-        return "put the missing files back and restart. " +
+        return `${putBack}. ` +
           `To continue without the lost data, on ${where} ${run(`touch ${marker}`)}, and restart`;
       }
       case "repair":
-        return "put the missing files back and restart, or restore a backup. " +
-          "To continue with the readable data, stop all servers, " +
-          `on ${where} ${run(`zoon backup repair ${zooCfg}`)}, and start all`;
+        return `${putBack}, or restore a backup. To continue with the readable data, ${repair}, and start all`;
       case "recover quorum":
         return `stop all servers, on ${where} ${run(`zoon recover-quorum ${zooCfg}`)}, and start it`;
       case "move away": {
@@ -246,9 +246,11 @@ export class Waiting {
           const target = path(`${parentOf(directory)}/${kept}`, `DATADIR/${kept}`);
           return `mv ${path(directory, "DATADIR/version-2")} ${target}`;
         });
+        // `zoon backup save` refuses damaged data.
+        const prepare = isHere && database.summary.state === "damaged" ? `${repair}, ` : "";
         return `to give up the data of ${where} and use the other servers' data, stop ${where}, ` +
           `${run([...new Set(moves)].join(" && "))}, and start it. ` +
-          "To keep that data instead, save it with zoon backup save, and restore that on all servers";
+          `To keep that data instead, ${prepare}save it with zoon backup save, and restore that on all servers`;
       }
     }
   }

@@ -310,8 +310,9 @@ class OperatorRun {
     );
   }
 
-  /** Does what the text says. */
-  #follow(adviser: SimServer, text: string): void {
+  /** Does what the advice says. Of two histories, it gives up the one that the advice proposes. */
+  #follow(adviser: SimServer, advice: string): void {
+    const [text] = advice.split(". To keep that data instead");
     const stage = this.#stage;
     const named =
       /servers? (\d+(?:, \d+)*)/.exec(text)?.[1].split(", ").map((id) => stage.server(Number(id))) ??
