@@ -114,6 +114,19 @@ describe("the prompt", () => {
     await shell.line("before").finally(() => clearInterval(resume));
   });
 
+  test("is not drawn when the window is resized while a command runs", async () => {
+    const shell = open();
+    await shell.prompt(0);
+    shell.type("addWatch /resized\rwait /resized/done\r");
+    await shell.line(/wait \/resized\/done$/);
+    shell.resize(columns - 1);
+    await zk.create("/resized", null);
+    await shell.line(/^[\d:.]+ NodeCreated \/resized$/);
+    await zk.create("/resized/done", null);
+    await shell.prompt(2);
+    expect(shell.screen.lines.filter((line) => line.includes("[zk:")).length).toBe(3);
+  });
+
   test("shows server, state and number, and counts lines that were run, failures included", async () => {
     const shell = open();
     await shell.prompt(0);
@@ -226,6 +239,42 @@ describe("keys", () => {
     await shell.line("one");
     await shell.line(`[zk: ${address}(CONNECTED) 1] get /fast`);
     expect(await zk.exists("/fast")).toBeNull();
+  });
+});
+
+test("Enter waits for an earlier Tab, and is dropped if the server does not answer", async () => {
+  await zk.multi().create("/jobs", null).create("/jobs/old", null).commit();
+  using proxy = await startProxy(address);
+  const shell = open(["-s", proxy.address]);
+  await shell.line(/CONNECTED\) 0\]$/);
+  shell.type("deleteall /jobs/");
+  await shell.line(/deleteall \/jobs\/$/);
+  proxy.pause();
+  shell.type(`${tab}\r`);
+  await shell.line("Tab got no answer from the server, so the keys after it were dropped");
+  proxy.resume();
+  shell.type(`${tab}\r`);
+  await shell.line(/^Deleted 1 znode/);
+  expect((await zk.getChildren("/jobs")).children).toEqual([]);
+});
+
+describe("with TERM=dumb", () => {
+  test("keys erase, Ctrl-C discards the line, and an event keeps it", async () => {
+    await zk.create("/dumb", null);
+    const shell = open(["-s", address], { TERM: "dumb" });
+    await shell.prompt(0);
+    shell.type(`addWatch /dumb\r`);
+    await shell.prompt(1);
+    shell.type("deleteall /dumb");
+    await shell.prompt(1, "deleteall /dumb");
+    shell.type(`${ctrlC}\rwrong\x15set /dumb 89\x7f`);
+    await shell.prompt(1, "set /dumb 8");
+    await zk.setData("/dumb", null);
+    await shell.line(/NodeDataChanged/);
+    await shell.prompt(1, "set /dumb 8");
+    shell.type("0\r");
+    await shell.prompt(2);
+    expect((await zk.getData("/dumb")).text).toBe("80");
   });
 });
 

@@ -41,6 +41,12 @@ export class TerminalRun {
     this.#terminal.write(keys);
   }
 
+  /** Tells the program that the window has a new size. The screen keeps its width. */
+  resize(columns: number, rows = 50): void {
+    this.#terminal.resize(columns, rows);
+    this.signal("SIGWINCH");
+  }
+
   /** Sends the program a signal. Keys such as Ctrl-C do not: this is not its controlling terminal. */
   signal(name: NodeJS.Signals): void {
     this.#process.kill(name);
