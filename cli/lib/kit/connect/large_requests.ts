@@ -1,7 +1,8 @@
 /**
  * Commands write whatever their server accepts. But a server does not tell its `jute.maxbuffer`. It closes
  * the connection after a larger request, and the client cannot know whether that write was done. So a command
- * sends a read of the same size before a write above the default limit.
+ * sends a read of the same size before a write above the default limit. These probes double in size until
+ * they reach that of the write, so a write far above the server's limit costs no probe of its own size.
  */
 import {
   type ClientOptions,
@@ -35,18 +36,27 @@ export async function checkDataSize(client: ZooKeeper, path: string | null, data
 
 /** @throws {BadArgumentsError} If the server's `jute.maxbuffer` is below this number of bytes. */
 export async function checkRequestSize(client: ZooKeeper, bytes: number, path: string | null): Promise<void> {
-  if (bytes <= (acceptedBytes.get(client) ?? limits.frameBytesMax)) return;
-  try {
-    await client.exists("/".padEnd(bytes - existsBytes - Buffer.byteLength(client.chroot), "x"));
-    acceptedBytes.set(client, bytes);
-  } catch (error) {
-    if (!(error instanceof ZkError)) throw error;
-    // An error reply proves that the server accepts a request of this size.
-    if (!(error instanceof ConnectionLossError)) return;
-    if (error.reason.startsWith(notSent)) throw error;
+  for (let probeBytes = acceptedBytes.get(client) ?? limits.frameBytesMax; probeBytes < bytes;) {
+    probeBytes = Math.min(2 * probeBytes, bytes);
+    if (await isSizeAccepted(client, probeBytes)) continue;
     const reason = `${bytes} bytes were not sent, because the server disconnects on requests this large. ` +
       "Raise jute.maxbuffer on all servers";
     throw createZkError(ErrorCode.badArguments, { op: "write", path, reason, mayBeTooLarge: true });
+  }
+}
+
+/** Sends a read of this size. @returns False if the server disconnects. */
+async function isSizeAccepted(client: ZooKeeper, bytes: number): Promise<boolean> {
+  try {
+    await client.exists("/".padEnd(bytes - existsBytes - Buffer.byteLength(client.chroot), "x"));
+    acceptedBytes.set(client, bytes);
+    return true;
+  } catch (error) {
+    if (!(error instanceof ZkError)) throw error;
+    // An error reply proves that the server accepts a request of this size.
+    if (!(error instanceof ConnectionLossError)) return true;
+    if (error.reason.startsWith(notSent)) throw error;
+    return false;
   }
 }
 
