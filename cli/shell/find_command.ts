@@ -59,7 +59,7 @@ export function describeUnknownCommand(commands: readonly ShellCommand[], name: 
 function isScript(name: string): boolean {
   if (name.endsWith(".zk")) return true;
   try {
-    return statSync(name).isFile();
+    return statSync(name, { throwIfNoEntry: false })?.isFile() === true;
   } catch {
     return false;
   }

@@ -436,8 +436,9 @@ export function suggestQuoting(
   makeError: (advice: string) => CliError,
 ): CliError & QuotingAdvice {
   const quoted = JSON.stringify(parts.map(({ text }) => text).join(" "));
+  const joined = new Set(parts);
   const line = words.flatMap((word) =>
-    word === parts[0] ? quoted : parts.includes(word) ? [] : quoteWord(word.text)
+    word === parts[0] ? quoted : joined.has(word) ? [] : quoteWord(word.text)
   );
   const hasValue = words.some(({ hasValue }) => hasValue);
   const quotingAdvice = `put data with spaces in quotes${hasValue ? "" : `: ${name} ${line.join(" ")}`}`;

@@ -11,7 +11,7 @@ export function findClosestWord(word: string, candidates: Iterable<string>): str
   // At most one typing error for every three letters. With more, the suggestion would be random.
   let bestDistance = Math.max(1, Math.floor(word.length / 3)) + 1;
   for (const candidate of candidates) {
-    const distance = editDistance(lower, candidate.toLowerCase());
+    const distance = editDistance(lower, candidate.toLowerCase(), bestDistance - 1);
     if (distance < bestDistance) {
       best = candidate;
       bestDistance = distance;
@@ -34,7 +34,8 @@ export function findMisspeltFlag(word: string, flags: readonly string[]): string
     // Short words often differ only in their first letter, which people rarely mistype: --date is not --rate.
     if (typed.length < 6 && typed[0] !== name[0]) return false;
     // Two errors need a word of eight letters on both sides: with fewer, --servers would be --observers.
-    return editDistance(typed, name) <= (/[a-z]{8}/i.test(word) && /[a-z]{8}/.test(flag) ? 2 : 1);
+    const errorsMax = /[a-z]{8}/i.test(word) && /[a-z]{8}/.test(flag) ? 2 : 1;
+    return editDistance(typed, name, errorsMax) <= errorsMax;
   };
   const long = flags.filter((flag) => flag.startsWith("--"));
   return long.find((flag) => squeeze(flag) === typed) ?? long.find(isMisspelling) ??
@@ -67,9 +68,11 @@ function findFirstWithPrefix(lower: string, candidates: Iterable<string>): strin
 
 /**
  * @returns Number of insertions, deletions, replacements and swaps of neighbours that turn one word into the
- *   other.
+ *   other. Infinity if their lengths alone put that number above `max`.
  */
-function editDistance(from: string, to: string): number {
+function editDistance(from: string, to: string, max: number): number {
+  // A word can be a whole file, such as JSON that was run as a script. Comparing it would take seconds.
+  if (Math.abs(from.length - to.length) > max) return Infinity;
   let before: number[] = [];
   let row = Array.from({ length: to.length + 1 }, (_, at) => at);
   for (let i = 1; i <= from.length; i++) {

@@ -5,12 +5,14 @@ import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { replaceFile } from "../../lib/kit/files/replace_file.ts";
 import { isOpenAcl } from "../../lib/kit/text/acl_text.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
+import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
 import { formatShortList, formatStep, stepsToJson, summarizeSteps } from "../../lib/subtrees/plan_text.ts";
 import { findNumberedParents } from "../../lib/subtrees/sequence_counters.ts";
 import { isHidden, joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { dropEphemerals } from "../../lib/subtrees/subtree_copy.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
+import { compressedFormats } from "./compressed_files.ts";
 import { describeHiddenAcl, readWithProgress, warnOfSkippedEphemerals, warnOfSkippedQuotas } from "./copy.ts";
 import { loadPlanId, printDryRunNotice, reportChanges, reviewFlags } from "./plan_report.ts";
 
@@ -72,9 +74,19 @@ export const exportCommand = defineCommand({
     } catch (error) {
       throw failure(`Cannot write ${file}: ${describeFileError(error)}`);
     }
+    warnOfCompressedName(path, file, shell);
     return { text: null, json: () => ({ path, file, exported: nodes.length }), incomplete };
   },
 });
+
+function warnOfCompressedName(path: string, file: string, shell: Shell): void {
+  const format = compressedFormats.find(({ suffix }) => suffix.test(file));
+  if (format === undefined) return;
+  shell.warn(
+    `${file} holds plain JSON, since export does not compress. For a compressed file, export into a pipe: ` +
+      `zoon shell … export ${quoteForShell(path)} | ${format.pack} > ${quoteForShell(file)}`,
+  );
+}
 
 /** True if an operand ends in a slash, or is a directory. */
 export function isDirectoryOperand(file: string): boolean {

@@ -22,6 +22,7 @@ import {
 import type { ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { ifDifferentFlag, isStreamName } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
+import { compressedFormats } from "./compressed_files.ts";
 import { isDirectoryOperand } from "./export.ts";
 import {
   loadPlanId,
@@ -138,19 +139,10 @@ export const importCommand = defineCommand({
   },
 });
 
-/** The first bytes of a compressed file in hex, and the command that unpacks it to standard output. */
-const unpackers = [
-  ["1f8b", "gzip -dc"],
-  ["28b52ffd", "zstd -dc"],
-  ["fd377a585a00", "xz -dc"],
-  ["425a68", "bzip2 -dc"],
-  ["504b0304", "unzip -p"],
-] as const;
-
 /** @throws {CliError} If the bytes are not the JSON of an export. */
 async function parseExport(file: string, bytes: Uint8Array): Promise<ZnodeContent[]> {
   const start = Buffer.from(bytes.subarray(0, 6)).toString("hex");
-  const [, unpack] = unpackers.find(([magic]) => start.startsWith(magic)) ?? [];
+  const unpack = compressedFormats.find(({ firstBytesHex }) => start.startsWith(firstBytesHex))?.unpack;
   if (unpack === undefined) return (await loadJson()).subtreeFromJson(decodeText(bytes)).znodes;
   const [source, name] = isStreamName(file) ? ["The input", "FILE"] : [file, quoteForShell(file)];
   throw wrongUsage(

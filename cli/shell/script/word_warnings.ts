@@ -38,7 +38,7 @@ const unquotedRules: readonly Rule[] = [
     /;(?!\d)|[|&<>]/,
     (found) => `${describeOperator(found)}; ${asText}`,
   ],
-  [/\{[^{}]*(?:,|\.\.)[^{}]*\}|^~(?=\/|$)/, (found) => `${found} is not expanded; ${asText}`],
+  [/\{(?=[^{}]*(?:,|\.\.))[^{}]*\}|^~(?=\/|$)/, (found) => `${found} is not expanded; ${asText}`],
 ];
 
 const jsonRules: readonly Rule[] = [expansion, byte];
@@ -48,6 +48,8 @@ const quotedRules: readonly Rule[] = [expansion, [/\\\$/, () => `The \\ before $
 /** Most words have none of the characters that the rules look for. */
 const special = /[$`\\"';|&<>{~]/;
 const variables = new RegExp(variable.source, "g");
+/** Matches the name in `\$name` and `\${name}`. */
+const escapedName = /(?<=(?<!\\)\\\$\{?)\w+/g;
 
 /** A quick pre-check. If it returns false, {@link findWordWarnings} finds nothing. */
 export function mayNeedWarning({ source: { quoted, unquoted } }: Word): boolean {
@@ -63,8 +65,9 @@ export function findWordWarnings({ source }: Word, names: Iterable<string>): str
     findFirstWarning(quotedRules, quoted.replace(/\\[\\"]/g, "_").replace(variables, "_")),
     findUnintendedEscape(quoted),
   ];
+  const escaped = new Set((quoted + unquoted).match(escapedName));
   return [
-    ...unset.map((name) => describeUnsetVariable(name, quoted + unquoted, names)),
+    ...[...new Set(unset)].map((name) => describeUnsetVariable(name, escaped.has(name), names)),
     ...others.filter((each) => each !== undefined),
   ];
 }
@@ -102,8 +105,8 @@ function findUnintendedEscape(quoted: string): string | undefined {
   return `${first} in double quotes is read as one character; to keep the backslash, use single quotes`;
 }
 
-function describeUnsetVariable(name: string, typed: string, names: Iterable<string>): string {
-  if (new RegExp(`(?<!\\\\)\\\\\\$\\{?${name}\\b`).test(typed)) {
+function describeUnsetVariable(name: string, isEscaped: boolean, names: Iterable<string>): string {
+  if (isEscaped) {
     return `\\$${name} keeps its backslash, since $${name} is not set; for the text $${name}, use single quotes`;
   }
   // Any two one-letter names are similar, so suggest one only if it differs just in case.

@@ -59,6 +59,27 @@ describe("an empty value", () => {
   });
 });
 
+test("each unset name of a word gets one warning, however often it occurs", async () => {
+  const json = `[${'{"$ref":"\\$id","$idle":1},'.repeat(20_000)}0]`;
+  expect(await findingsOf(`set /a ${json}`)).toEqual([
+    expect.stringContaining("$ref is not set"),
+    expect.stringContaining("\\$id keeps its backslash"),
+    expect.stringContaining("$idle is not set"),
+  ]);
+});
+
+test.each([["a.json.gz", "gzip"], ["a.ZST", "zstd"], ["a.gz.json", null]])(
+  "an export to %s is plain JSON, also with --strict, and names the program that compresses: %p",
+  async (name, program) => {
+    const { shell, seen } = shellOn(await new MemoryServer().connect());
+    const file = join(makeTempDir(), name);
+    const lines = ["create /a", `export /a '${file}'`];
+    expect(await runAll(new Interpreter(shell, { isStrict: true }), lines)).toBe(0);
+    expect(await Bun.file(file).json()).toBeObject();
+    expect(/export \/a \| (\w+) > /.exec(seen.err)?.[1] ?? null).toBe(program);
+  },
+);
+
 describe("a warning", () => {
   test.each([
     ["set /a $V", "$V is not set, so it stays as it is; did you mean $v?"],
