@@ -28,7 +28,7 @@ import { WorkerWords } from "./worker_words.ts";
 /** How the main process reaches its workers. */
 export interface WorkerDoor {
   /** Listens where only workers can connect. @throws {ListenError} */
-  listen(accept: (socket: Socket) => SocketEvents): Promise<Listener>;
+  listen(accept: (socket: Socket) => SocketEvents): Promise<Pick<Listener, "close">>;
   /** Called when a worker stops answering. The worker must be killed and replaced. */
   onSilent(index: number): void;
 }
@@ -56,7 +56,7 @@ export class WorkerHub implements ServerWorkers {
   /** The workers that get every txn. */
   #receivers: WorkerLink[] = [];
   #role: MainRole | null = null;
-  #listener: Listener | null = null;
+  #listener: Pick<Listener, "close"> | null = null;
   #closed = false;
   /** The address passed to {@link serveAt}; null before the first call. */
   #client: ClientAddress | undefined | null = null;

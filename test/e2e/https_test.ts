@@ -1,11 +1,11 @@
 /** The HTTP ports of the executable by TLS, with the keys of Apache's AdminServer and of its metrics. */
 import { expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "../../mod.ts";
 import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import { startServer } from "../kit/server.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { startZoon } from "../kit/zoon.ts";
 import { locateStore } from "../kit/tls_stores.ts";
@@ -29,8 +29,8 @@ const client = { ...ca, cert: pem("client.pem"), key: pem("client.pem") };
  * Starts a server with one HTTP port.
  * @returns What asks it, by TLS or without, and gives the status; 0 for no answer.
  */
-async function serve(lines: Record<string, string>) {
-  const server = await startServer({ cfg: null, flags: set(lines) });
+async function serve(lines: Record<string, string>, env = {}) {
+  const server = await startServer({ cfg: null, flags: set(lines), env });
   const port = await until(
     "an HTTP port",
     () => /HTTP port open address=127\.0\.0\.1:(\d+)/.exec(server.err)?.[1],
@@ -103,6 +103,29 @@ test("a certificate is a login for snapshots, and lasts no longer than its conne
   expect((await snapshot(client, "digest super:guess"))[0]).toBe(403);
   await server.stop();
 });
+
+test.each([
+  ["with", client, "true"],
+  ["without", ca, "false"],
+])(
+  "a client %s a certificate is served after the directory for temporary files was emptied",
+  async (_, tls, needsOne) => {
+    const TMPDIR = makeTempDir();
+    const keys = { ...admin, "admin.forceHttps": "true", "admin.needClientAuth": needsOne };
+    const { server, ask } = await serve(keys, { TMPDIR });
+    const status = () => ask("/health", tls, { keepalive: false }).then((reply) => reply.status, () => 0);
+    expect(await status()).toBe(200);
+    const [first] = readdirSync(TMPDIR);
+    rmSync(TMPDIR, { recursive: true });
+    expect(await status()).toBe(0);
+    await until("the reason", () => server.err.includes(`needs a Unix socket below ${TMPDIR}`));
+    mkdirSync(TMPDIR);
+    expect([await status(), await status()]).toEqual([200, 200]);
+    expect(readdirSync(TMPDIR)).toEqual([expect.not.stringContaining(first)]);
+    expect(await server.stop()).toMatchObject({ code: 0 });
+    expect(readdirSync(TMPDIR)).toEqual([]);
+  },
+);
 
 test("metricsProvider.httpsPort opens no port without TLS", async () => {
   const { server, status } = await serve({

@@ -3,7 +3,8 @@
  * tells in which process it started: they assign ids in turn.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { readdirSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { readProcessStat, readSystemFile } from "../../src/io/process/system_file.ts";
 import { readyPattern, type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
@@ -135,6 +136,24 @@ describe.skipIf(process.platform !== "linux")("a server of three processes", () 
 });
 
 describe.skipIf(process.platform !== "linux")("a server of two processes", () => {
+  test("names its missing socket, and a restarted worker serves once the socket can be made again", async () => {
+    const TMPDIR = makeTempDir();
+    const server = await startWorkers(2, makeTempPath(), [], { TMPDIR });
+    const [first] = readdirSync(TMPDIR);
+    rmSync(TMPDIR, { recursive: true });
+    process.kill(childrenOf(server.pid)[0], "SIGKILL");
+    await until(
+      "the restart",
+      () => server.err.includes("is being restarted") && childrenOf(server.pid).length === 1,
+    );
+    await until("the error", () => server.err.includes("The workers' socket is missing"));
+    expect(server.err).toContain(`${first}/workers`);
+    mkdirSync(TMPDIR);
+    await workersServe(server, 2);
+    expect(await server.stop()).toMatchObject({ code: 0 });
+    expect(readdirSync(TMPDIR)).toEqual([]);
+  });
+
   test("leaves no process and no socket when it is killed, and starts again on its data and port", async () => {
     const dataDir = makeTempPath();
     // Directory of the private socket between the processes.
@@ -224,6 +243,21 @@ describe.skipIf(process.platform !== "linux")("three servers of two processes", 
       return true;
     });
     await again.close();
+  });
+
+  test("a worker serves again after an election, although its server's socket was removed", async () => {
+    const leader = await ensemble.settled();
+    const follower = ensemble.running.find((each) => each !== leader)!;
+    await follower.stop();
+    const own = process.env.TMPDIR = makeTempDir();
+    await ensemble.start();
+    for (const each of await sessionsOfAll(follower, 2)) await each.close();
+    const workers = childrenOf(follower.pid!);
+    rmSync(join(own, readdirSync(own)[0]), { recursive: true });
+    await leader.kill();
+    await ensemble.settled();
+    for (const each of await sessionsOfAll(follower, 2)) await each.close();
+    expect(childrenOf(follower.pid!)).toEqual(workers);
   });
 });
 

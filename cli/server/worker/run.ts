@@ -1,8 +1,6 @@
-import { rmSync } from "node:fs";
-import { dirname } from "node:path";
 import { openStderrLog } from "../../../src/io/log_sink.ts";
+import { removePlace } from "../../../src/io/network/private_socket.ts";
 import { operatorSignals } from "../../../src/io/process/operator_signals.ts";
-import { processStatus } from "../../../src/io/process_info.ts";
 import {
   createWorkerLogger,
   readWorkerSettings,
@@ -39,17 +37,13 @@ export async function runServerWorker(): Promise<void> {
   }
   await drain();
   // Remove the socket: a killed main process leaves it behind, and a stopping one no longer needs it.
-  if (isOver) rmSync(dirname(orders.socketPath), { recursive: true, force: true });
+  if (isOver) removePlace(orders.socket);
   process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
 }
 
 async function readAndCheckOrders(onEnd: () => void): Promise<WorkerOrders> {
   try {
-    const orders = await readWorkerSettings(onEnd);
-    if (orders.version === processStatus.version) return orders;
-    throw new Error(
-      `the server is version ${orders.version} but this worker is version ${processStatus.version}`,
-    );
+    return await readWorkerSettings(onEnd);
   } catch (error) {
     throw wrongUsage(
       `server-worker is started by "zoon server --workers N" only: ${(error as Error).message}`,

@@ -81,7 +81,7 @@ function listenAt(hostname: string, port: number, service: HttpService): HttpLis
  * Serves HTTP on a Unix socket.
  *
  * @param certificate The one of the client whose requests arrive there; undefined without one.
- * @returns A function that stops the server.
+ * @returns A function that stops accepting connections. The open ones are served until they end.
  */
 export function serveHttpOnUnixSocket(
   path: string,
@@ -89,7 +89,7 @@ export function serveHttpOnUnixSocket(
   certificate?: PeerCertificate,
 ): () => void {
   const server = Bun.serve({ ...makeServeOptions(service, certificate), unix: path });
-  return () => void server.stop(true);
+  return () => void server.stop();
 }
 
 function makeServeOptions(service: HttpService, certificate?: PeerCertificate) {

@@ -8,14 +8,15 @@
  * bytes to Bun's HTTP server, which listens on a Unix socket that only this user can reach. A client with a
  * certificate gets an HTTP server of its own, which so knows whose requests it answers.
  */
-import { rmSync } from "node:fs";
+import { LimitedLog } from "../../base/limited_log.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import type { HttpTlsConfig } from "../../config/tls_config.ts";
+import { SystemClock } from "../system_clock.ts";
 import { BunNetwork } from "./bun_network.ts";
 import { type HttpListener, type HttpService, serveHttpOnUnixSocket } from "./http_listener.ts";
 import type { TlsIdentity } from "../tls/tls_identity.ts";
-import { dialUnixSocket, makePrivateSocket } from "./private_socket.ts";
+import { describeSocketError, dialUnixSocket, PrivateSocket, type SocketPlace } from "./private_socket.ts";
 
 export interface HttpsOptions extends Pick<HttpTlsConfig, "takesPlain"> {
   readonly identity: TlsIdentity;
@@ -38,44 +39,60 @@ export async function listenHttps(
   service: HttpService,
 ): Promise<HttpListener> {
   using opened = new DisposableStack();
-  const inner = makePrivateSocket("http");
-  opened.defer(inner.remove);
-  const network = new BunNetwork({ tls: { identity, logger } });
+  const inner = new PrivateSocket("http");
+  opened.defer(() => inner.close());
+  inner.listen((path) => serveHttpOnUnixSocket(path, service));
+  const log = new LimitedLog(logger, new SystemClock());
+  const clients = new Set<Socket>();
+  opened.defer(() => clients.forEach((each) => each.end()));
   let served = 0;
-  const accept = (outer: Socket) => {
-    const { certificate } = outer;
-    if (certificate === undefined) return relay(outer, inner.path);
-    const path = `${inner.path}-${++served}`;
-    const stopOwn = serveHttpOnUnixSocket(path, service, certificate);
-    return relay(outer, path, () => {
-      stopOwn();
-      rmSync(path, { force: true });
-    });
+  /** @returns The socket of the HTTP server for a client, and what to do after the client's last request. */
+  const prepare = ({ certificate }: Socket) => {
+    inner.restore();
+    if (certificate === undefined) return { place: inner.place, release() {} };
+    const place = { ...inner.place, path: `${inner.place.path}-${++served}` };
+    // Stopping also removes the socket's file.
+    return { place, release: serveHttpOnUnixSocket(place.path, service, certificate) };
   };
-  opened.defer(serveHttpOnUnixSocket(inner.path, service));
+  const accept = (outer: Socket): SocketEvents => {
+    clients.add(outer);
+    const toServer = new End(outer, () => clients.delete(outer));
+    relay(outer, toServer, prepare).catch((error) => {
+      log.warn("An HTTPS connection cannot be served", {
+        address: outer.remoteAddress,
+        reason: describeSocketError(error),
+      });
+      outer.destroy();
+    });
+    return toServer;
+  };
+  const network = new BunNetwork({ tls: { identity, logger } });
   const listener = await network.listen(host, port, accept, undefined, takesPlain ? "optional" : "required");
   opened.defer(() => listener.close());
   const kept = opened.move();
   return { port: listener.port, close: () => kept.dispose() };
 }
 
-/**
- * Relays a client's connection to the HTTP server's Unix socket.
- * @param onEnd Called when the server has answered all.
- */
-function relay(outer: Socket, path: string, onEnd = () => {}): SocketEvents {
-  const toServer = new End(outer);
+/** Relays a client's connection to the Unix socket that `prepare` gives. */
+async function relay(
+  outer: Socket,
+  toServer: End,
+  prepare: (outer: Socket) => { readonly place: SocketPlace; release(): void },
+): Promise<void> {
+  const { place, release } = prepare(outer);
   outer.pause();
-  dialUnixSocket(path, (socket) => {
-    toServer.connect(socket);
-    const toClient = new End(socket, onEnd);
-    toClient.connect(outer);
-    return toClient;
-  }).then(() => outer.resume(), () => {
-    outer.destroy();
-    onEnd();
-  });
-  return toServer;
+  try {
+    await dialUnixSocket(place, (socket) => {
+      toServer.connect(socket);
+      const toClient = new End(socket, release);
+      toClient.connect(outer);
+      return toClient;
+    });
+  } catch (error) {
+    release();
+    throw error;
+  }
+  outer.resume();
 }
 
 /** One direction of a relay: forwards what `from` sends. */
@@ -87,7 +104,7 @@ class End implements SocketEvents {
   #early: Uint8Array[] = [];
   #isClosed = false;
 
-  constructor(from: Socket, onEnd = () => {}) {
+  constructor(from: Socket, onEnd: () => void) {
     this.#from = from;
     this.#onEnd = onEnd;
   }

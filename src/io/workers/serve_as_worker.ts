@@ -6,9 +6,13 @@ import type { ServerConfig } from "../../config/server_config.ts";
 import { WorkerServer } from "../../workers/worker_server.ts";
 import { dialUnixSocket } from "../network/private_socket.ts";
 import { createMachineEnvironment } from "../machine.ts";
+import { processStatus } from "../process_info.ts";
 import { TlsIdentity } from "../tls/tls_identity.ts";
 
-/** Settings of a worker. The main process sends them at the worker's start, as one line of JSON. */
+/**
+ * Settings of a worker. The main process sends them as one line of JSON: at the worker's start, and again
+ * whenever its socket has moved.
+ */
 const ordersSchema = z.object({
   /**
    * Version of the main process. The worker must have the same, as their protocol may change with each
@@ -16,7 +20,8 @@ const ordersSchema = z.object({
    */
   version: z.string(),
   index: z.number().int().positive(),
-  socketPath: z.string(),
+  /** Where the main process listens. */
+  socket: z.object({ path: z.string(), owner: z.number() }),
   /** The main process has already checked the configuration. */
   config: z.custom<ServerConfig>((value) => typeof value === "object" && value !== null),
   logLevel: z.enum(["debug", "info", "warn", "error"]),
@@ -40,17 +45,21 @@ export function encodeWorkerSettings(orders: WorkerOrders): string {
 }
 
 /**
- * Reads the orders from stdin.
+ * Reads the orders from stdin. Each later line updates their `socket`.
  *
  * @param onEnd Called when stdin ends. Then the main process has ended, or wants this worker to end.
- * @throws {Error} If the orders are invalid, or stdin ends without any.
+ * @throws {Error} If the orders are invalid or of another version, or if stdin ends without any.
  */
 export function readWorkerSettings(onEnd: () => void): Promise<WorkerOrders> {
   return new Promise((done, fail) => {
     const lines = createInterface({ input: process.stdin });
-    lines.once("line", (line) => {
+    let orders: WorkerOrders | undefined;
+    lines.on("line", (line) => {
       try {
-        done(ordersSchema.parse(JSON.parse(line)));
+        const latest = parseOrders(JSON.parse(line));
+        orders ??= latest;
+        orders.socket = latest.socket;
+        done(orders);
       } catch (error) {
         fail(error);
       }
@@ -62,8 +71,16 @@ export function readWorkerSettings(onEnd: () => void): Promise<WorkerOrders> {
   });
 }
 
+/** Checks the version first, since another version may send other fields. */
+function parseOrders(value: unknown): WorkerOrders {
+  const { version } = ordersSchema.pick({ version: true }).parse(value);
+  if (version === processStatus.version) return ordersSchema.parse(value);
+  throw new Error(`the server is version ${version} but this worker is version ${processStatus.version}`);
+}
+
 /** Starts a worker. @throws {ConfigError} If a file for TLS cannot be read. */
-export function serveAsWorker({ index, config, socketPath }: WorkerOrders, logger: Logger): WorkerServer {
+export function serveAsWorker(orders: WorkerOrders, logger: Logger): WorkerServer {
+  const { index, config } = orders;
   const world = createMachineEnvironment(config, logger, config.tls && new TlsIdentity(config.tls, logger));
   const ports = world.network;
   const network: Network = {
@@ -72,7 +89,7 @@ export function serveAsWorker({ index, config, socketPath }: WorkerOrders, logge
       return ports.isFull;
     },
     listen: (...args) => ports.listen(...args),
-    dial: (_host, _port, _timeoutMs, open) => dialUnixSocket(socketPath, open),
+    dial: (_host, _port, _timeoutMs, open) => dialUnixSocket(orders.socket, open),
   };
   const server = new WorkerServer({ index, config, world: { ...world, network } });
   server.start();

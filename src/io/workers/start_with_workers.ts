@@ -1,7 +1,8 @@
+import type { Logger } from "../../base/log.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../../server/server.ts";
 import { makeWorkerSupport } from "../../workers/worker_hub.ts";
-import { listenOnUnixSocket, makePrivateSocket } from "../network/private_socket.ts";
+import { describeSocketError, listenOnUnixSocket, PrivateSocket } from "../network/private_socket.ts";
 import { encodeWorkerSettings, type WorkerOrders } from "./serve_as_worker.ts";
 import { WorkerProcesses } from "./worker_processes.ts";
 
@@ -12,13 +13,16 @@ export interface WorkersOptions extends Pick<WorkerOrders, "logLevel" | "logForm
   readonly command: readonly string[];
 }
 
+/** Time between two checks that the workers' socket exists, ms. */
+const checkEveryMs = 1000;
+
 /** Starts a server and its workers, which end with it. @throws What {@link startServer} throws. */
 export async function startWithWorkers(
   config: ServerConfig,
   world: ServerEnvironment,
   { count, command, logLevel, logFormat }: WorkersOptions,
 ): Promise<RunningServer> {
-  const { path: socketPath, remove } = makePrivateSocket("workers");
+  const socket = new PrivateSocket("workers");
   const { version } = world.process;
   // Split the memory evenly, since each process holds a full copy of the tree.
   const memoryBytes = world.memoryBytes && world.memoryBytes / (count + 1);
@@ -28,25 +32,54 @@ export async function startWithWorkers(
     count,
     logger: world.logger,
     ordersFor: (index) =>
-      encodeWorkerSettings({ version, index, socketPath, config: workerConfig, logLevel, logFormat }),
+      encodeWorkerSettings({
+        version,
+        index,
+        socket: socket.place,
+        config: workerConfig,
+        logLevel,
+        logFormat,
+      }),
   });
   const workers = makeWorkerSupport({
-    listen: (accept) => Promise.resolve(listenOnUnixSocket(socketPath, accept)),
+    listen(accept) {
+      socket.listen((path) => listenOnUnixSocket(path, accept).close);
+      return Promise.resolve(socket);
+    },
     onSilent: (index) => processes.kill(index),
   });
   try {
     const server = await startServer(config, { ...world, workers, memoryBytes });
     processes.start();
+    const watch = keepSocket(socket, processes, world.logger);
     const stop = server.stop.bind(server);
     server.stop = async () => {
+      clearInterval(watch);
       // A leader first answers the pending requests, including those of the workers' clients.
       await stop();
       await processes.stop();
-      remove();
+      socket.close();
     };
     return server;
   } catch (error) {
-    remove();
+    socket.close();
     throw error;
   }
+}
+
+/** Restores the socket whenever it was removed. Workers dial it at their start, and after each election. */
+function keepSocket(socket: PrivateSocket, processes: WorkerProcesses, logger: Logger) {
+  let hasFailed = false;
+  return setInterval(() => {
+    try {
+      if (socket.restore()) processes.resendOrders();
+      hasFailed = false;
+    } catch (error) {
+      const fields = { path: socket.place.path, reason: describeSocketError(error) };
+      if (!hasFailed) {
+        logger.error("The workers' socket is missing: no worker can connect to the server", fields);
+      }
+      hasFailed = true;
+    }
+  }, checkEveryMs).unref();
 }

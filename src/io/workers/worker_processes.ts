@@ -46,6 +46,11 @@ export class WorkerProcesses {
     }
   }
 
+  /** Sends each running worker its settings again. */
+  resendOrders(): void {
+    this.#places.forEach(({ child }, index) => child?.stdin?.write(this.#options.ordersFor(index)));
+  }
+
   /** Kills a worker that does not answer. Another one is started in its place. */
   kill(index: number): void {
     this.#places[index]?.child?.kill("SIGKILL");

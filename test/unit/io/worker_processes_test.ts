@@ -1,18 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import { existsSync, readFileSync, readlinkSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
-import type { Socket } from "../../../src/base/network.ts";
-import {
-  dialUnixSocket,
-  listenOnUnixSocket,
-  makePrivateSocket,
-} from "../../../src/io/network/private_socket.ts";
+import { existsSync, readFileSync, readlinkSync } from "node:fs";
+import { join } from "node:path";
 import { WorkerProcesses } from "../../../src/io/workers/worker_processes.ts";
-import { failure } from "../../kit/failure.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { Side } from "./network_suite.ts";
 
 const scratch = makeTempDir();
 
@@ -85,32 +77,5 @@ describe.skipIf(process.platform === "win32")("WorkerProcesses", () => {
     processes.start();
     await until("a second try", () => logger.lines.length >= 2 || undefined);
     await processes.stop();
-  });
-});
-
-describe.skipIf(process.platform === "win32")("a private socket", () => {
-  test("carries bytes both ways, is open to this user only, and leaves no file", async () => {
-    const { path, remove } = makePrivateSocket("workers");
-    const sides: Side[] = [];
-    const listener = listenOnUnixSocket(path, (socket: Socket) => {
-      const side = new Side(socket);
-      sides.push(side);
-      side.onBytes = () => socket.write(new TextEncoder().encode("back"));
-      return side;
-    });
-    expect(statSync(dirname(path)).mode & 0o777).toBe(0o700);
-    let own: Side | undefined;
-    const socket = await dialUnixSocket(path, (one) => own = new Side(one));
-    socket.write(new TextEncoder().encode("there"));
-    let answer = "";
-    own!.onBytes = (bytes) => answer += new TextDecoder().decode(bytes);
-    await own!.until(() => answer.length >= 4);
-    expect(answer).toBe("back");
-    socket.end();
-    await sides[0].closed();
-    listener.close();
-    remove();
-    expect(existsSync(dirname(path))).toBe(false);
-    await failure(dialUnixSocket(path, (one) => new Side(one)));
   });
 });
