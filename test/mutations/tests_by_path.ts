@@ -14,7 +14,7 @@ const ofLogins = [
   ...unit("auth", "protocol/sasl"),
   ...unitFiles("serving/client_login", "serving/client_hub"),
 ];
-const ofTls = ioTests("trust_anchors", "tls_clients", "tls_gate", "peer_tls");
+const ofTls = ioTests("trust_anchors", "tls_clients", "tls_gate", "peer_tls", "unusual_peers");
 const flagTables = e2e("client_flags", "data_flags", "server_flags");
 const ofShell = e2e("shell_subtree", "shell_slips", "shell", "shell_script", "import", "plan_properties");
 const ofData = e2e("offline_tools", "look_back", "backup");
@@ -63,6 +63,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/io/log_sink": ioTests("thread_pool"),
   "src/io/system_lock": [],
   "src/io/network/cuttable_network": [],
+  "src/io/network/private_socket": ioTests("private_socket"),
   "src/io/tls/": ofTls,
   "src/io/network/http": [
     ...ioTests("http_listener", "http_ports"),
