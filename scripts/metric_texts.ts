@@ -96,7 +96,7 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
     ["revalidate_count", "sessions that learners asked about"],
   ],
   "Security": [
-    ["zoon_tls_certificate_days_left", "days until the certificate expires; only with TLS"],
+    ["zoon_tls_certificate_days_left", "days until the first certificate, authority or revocation list that TLS needs expires; only with TLS"],
     ["zoon_refused_peers", "connections of servers refused by TLS or SASL"],
     ["auth_failed_count", "failed `auth` requests"],
     ["outstanding_tls_handshake", "TLS handshakes in progress"],

@@ -7,11 +7,12 @@ import type { PeerCertificate } from "../base/network.ts";
 import { decodeLatin1 } from "../base/text.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 
-/** Serial number and names in a certificate. */
+/** Serial number, names and public key in a certificate. */
 interface Fields {
   readonly serial: DerValue;
   readonly issuer: DerValue;
   readonly subject: DerValue;
+  readonly publicKey: DerValue | undefined;
 }
 
 /** @throws {DerError} If the bytes are not a certificate. */
@@ -19,9 +20,9 @@ export function readCertificateFields(certificate: Uint8Array): Fields {
   const fields = readDer(certificate).children[0]?.children ?? [];
   // The version comes first, and is missing in version 1.
   const first = fields[0]?.tag === 0xa0 ? 1 : 0;
-  const [serial, , issuer, , subject] = fields.slice(first);
+  const [serial, , issuer, , subject, publicKey] = fields.slice(first);
   if (issuer === undefined || subject === undefined) throw new DerError("the bytes are not a certificate");
-  return { serial, issuer, subject };
+  return { serial, issuer, subject, publicKey };
 }
 
 /** @returns True if a certificate names the key that has signed it. @throws {DerError} */

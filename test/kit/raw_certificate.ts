@@ -1,5 +1,5 @@
 /** Builds certificates byte by byte, so that a test can make those that libraries refuse to make. */
-import { generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
+import { constants, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
 import { Tag } from "../../src/tls/der.ts";
 import { toPem } from "../../src/tls/pem.ts";
 
@@ -76,6 +76,10 @@ export interface CertificateParts {
   readonly until?: Uint8Array;
   /** Without any, the certificate has version 1. */
   readonly extensions?: readonly Uint8Array[];
+  /** Stands in the certificate in place of the public key of `keys`. */
+  readonly publicKey?: Uint8Array;
+  /** Signs by RSA-PSS, with a salt of this many bytes (below 128). */
+  readonly saltLength?: number;
 }
 
 /** For each type of key, the algorithm of its signatures and their hash. */
@@ -84,6 +88,20 @@ const signatures: Readonly<Record<string, readonly [Uint8Array, string | null]>>
   rsa: [sequence(objectId("1.2.840.113549.1.1.11"), der(0x05)), "sha256"],
   ed25519: [sequence(objectId("1.3.101.112")), null],
 };
+
+/** A public key of a type that the runtime cannot read. */
+export const makeEd448Key = () =>
+  sequence(sequence(objectId("1.3.101.113")), der(0x03, Uint8Array.of(0), randomBytes(57)));
+
+function makePssAlgorithm(saltLength: number): Uint8Array {
+  const sha256 = sequence(objectId("2.16.840.1.101.3.4.2.1"), der(0x05));
+  const mask = sequence(objectId("1.2.840.113549.1.1.8"), sha256);
+  const salt = der(Tag.integer, Uint8Array.of(saltLength));
+  return sequence(
+    objectId("1.2.840.113549.1.1.10"),
+    sequence(der(0xa0, sha256), der(0xa1, mask), der(0xa2, salt)),
+  );
+}
 
 export function buildCertificate(
   {
@@ -94,16 +112,20 @@ export function buildCertificate(
     from = inDays(-1),
     until = inDays(365),
     extensions = [],
+    publicKey = keys.publicKey.export({ type: "spki", format: "der" }),
+    saltLength,
   }: CertificateParts,
 ): RawCertificate {
-  const [algorithm, hash] = signatures[signer.keys.privateKey.asymmetricKeyType!];
+  const [usual, hash] = signatures[signer.keys.privateKey.asymmetricKeyType!];
+  const algorithm = saltLength === undefined ? usual : makePssAlgorithm(saltLength);
+  const padding = saltLength === undefined ? {} : { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength };
   const fields = [
     der(Tag.integer, serial),
     algorithm,
     signer.subject,
     sequence(from, until),
     subject,
-    keys.publicKey.export({ type: "spki", format: "der" }),
+    publicKey,
   ];
   const version3 = der(0xa0, der(Tag.integer, Uint8Array.of(2)));
   const body = extensions.length === 0
@@ -112,7 +134,7 @@ export function buildCertificate(
   const raw = sequence(
     body,
     algorithm,
-    der(0x03, Uint8Array.of(0), sign(hash, body, signer.keys.privateKey)),
+    der(0x03, Uint8Array.of(0), sign(hash, body, { key: signer.keys.privateKey, ...padding })),
   );
   const key = String(keys.privateKey.export({ type: "pkcs8", format: "pem" }));
   return { subject, keys, raw, cert: toPem("CERTIFICATE", raw), key };

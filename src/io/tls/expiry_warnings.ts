@@ -12,14 +12,18 @@ export interface Ending {
   readonly path: string;
   /** When it expires, in ms since 1970. */
   readonly endsMs: number;
+  /** Tells a certificate from the others in its file. */
+  readonly subject?: string;
+  /** True if peers may work without it. Once it has expired, it no longer counts for `firstEndMs`. */
+  readonly isOptional?: boolean;
 }
 
 /** Warns in the log 30, 7 and 1 days before a certificate expires, and when it has expired. */
 export class ExpiryWarnings implements CertificateTimes {
   readonly #logger: Logger;
   readonly #wallMs: () => number;
-  /** The expiry times by owner. `warnedDays` is the lowest of {@link warnDays} that was logged. */
-  readonly #endings = new Map<object, readonly (Ending & { warnedDays: number })[]>();
+  /** The expiry times by owner. `warned.days` is the lowest of {@link warnDays} that was logged. */
+  readonly #endings = new Map<object, readonly (Ending & { readonly warned: { days: number } })[]>();
 
   constructor(logger: Logger, wallMs: () => number) {
     this.#logger = logger;
@@ -28,7 +32,8 @@ export class ExpiryWarnings implements CertificateTimes {
 
   /** When the first certificate or revocation list expires, in ms since 1970; undefined if there are none. */
   get firstEndMs(): number | undefined {
-    const times = this.#all.map(({ endsMs }) => endsMs);
+    const times = this.#all.filter(({ endsMs, isOptional }) => !isOptional || endsMs > this.#wallMs())
+      .map(({ endsMs }) => endsMs);
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
@@ -39,21 +44,25 @@ export class ExpiryWarnings implements CertificateTimes {
       one.path === other.path && one.what === other.what && one.endsMs === other.endsMs;
     this.#endings.set(
       owner,
-      endings.map((each) => known.find((one) => isSame(one, each)) ?? { ...each, warnedDays: Infinity }),
+      // The runtime cannot read every date that a certificate may have.
+      endings.filter(({ endsMs }) => !Number.isNaN(endsMs)).map((each) => ({
+        ...each,
+        warned: known.find((one) => isSame(one, each))?.warned ?? { days: Infinity },
+      })),
     );
     this.check();
   }
 
   /** Logs the warnings that are due. Call it at least once a day. */
   check(): void {
-    for (const ending of this.#all) {
-      const { what, path, endsMs } = ending;
+    for (const { what, path, endsMs, subject, warned } of this.#all) {
       const days = Math.floor((endsMs - this.#wallMs()) / dayMs);
       const limit = warnDays.find((each) => days < each);
-      if (limit === undefined || limit >= ending.warnedDays) continue;
-      ending.warnedDays = limit;
+      if (limit === undefined || limit >= warned.days) continue;
+      warned.days = limit;
       this.#logger.warn(days < 0 ? `${what} has expired` : `${what} expires soon`, {
         path,
+        ...(subject === undefined ? {} : { subject }),
         expires: new Date(endsMs).toISOString(),
         days,
       });

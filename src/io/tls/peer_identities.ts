@@ -14,10 +14,18 @@ export class PeerIdentities {
   /** @throws {ConfigError} If a file cannot be used. */
   constructor(config: QuorumTlsConfig, logger: Logger, expiry?: ExpiryWarnings) {
     this.#config = config;
-    this.accepting = new TlsIdentity(config, logger, expiry);
-    this.dialling = config.dialStores === undefined
+    const { dialStores, trustStore, clientAuth } = config;
+    // Each side's certificate is checked with the trust store of the other side.
+    this.accepting = new TlsIdentity(config, logger, expiry, {
+      usage: Usage.serverAuth,
+      checkedWith: (dialStores ?? config).trustStore,
+    });
+    this.dialling = dialStores === undefined
       ? this.accepting
-      : new TlsIdentity({ ...config, ...config.dialStores }, logger, expiry, Usage.clientAuth);
+      : new TlsIdentity({ ...config, ...dialStores }, logger, expiry, {
+        usage: Usage.clientAuth,
+        checkedWith: clientAuth === "none" ? undefined : trustStore,
+      });
   }
 
   /**

@@ -4,6 +4,8 @@
  * not.
  */
 import type { X509Certificate } from "node:crypto";
+import { isSameBytes } from "../../base/bytes.ts";
+import { readCertificateFields } from "../../tls/certificate.ts";
 import { readNames } from "./certificate_names.ts";
 
 export const sharedNameProblem =
@@ -14,6 +16,11 @@ export const sharedNameProblem =
 /** @returns The names that belong to authorities with different keys. */
 export function findSharedNames(authorities: readonly X509Certificate[]): string[] {
   return [...Map.groupBy(authorities, (each) => readNames(each).subject)]
-    .filter(([, [first, ...others]]) => others.some(({ publicKey }) => !publicKey.equals(first.publicKey)))
+    .filter(([, [first, ...others]]) => others.some((other) => !isSameBytes(readKey(other), readKey(first))))
     .map(([name]) => name);
+}
+
+/** The runtime's own `publicKey` throws for a type of key that it lacks, such as Ed448. */
+function readKey({ raw }: X509Certificate): Uint8Array {
+  return readCertificateFields(raw).publicKey!.bytes;
 }

@@ -1,17 +1,13 @@
 import { constants, X509Certificate } from "node:crypto";
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
-import { DiskError, type DiskErrorCode } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
-import { decodePasswordFile } from "../../base/text.ts";
 import { ConfigError } from "../../config/config_error.ts";
-import { isTls13Suite, type StoreFile, type TlsSettings } from "../../config/tls_config.ts";
+import { type DialStores, isTls13Suite, type TlsSettings } from "../../config/tls_config.ts";
 import { toOpenSslCipherName } from "../../tls/cipher_suites.ts";
 import { describeTlsError } from "../../tls/library_error.ts";
-import { readStore } from "../../tls/read_store.ts";
 import { hasAuthorityKeyId } from "../../tls/certificate.ts";
 import { isRevoked, readRevocationLists, type RevocationList } from "../../tls/revocation_list.ts";
-import { type Store, StoreError } from "../../tls/store.ts";
 import type { BunSocket } from "../network/bun_socket.ts";
 import {
   formatIssuer,
@@ -23,18 +19,21 @@ import {
   type Resolve,
   Usage,
 } from "./certificate_names.ts";
+import { type CertificateUse, listCertificateEndings } from "./certificate_endings.ts";
 import { chooseKey } from "./choose_key.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
-import { userName } from "../process_info.ts";
 import { findSharedNames, sharedNameProblem } from "./shared_names.ts";
-import { storeCrypto } from "./store_crypto.ts";
+import type { CertificateWithSigners } from "./signers.ts";
+import { makeFileError, openStore, openTrustStore, parseFile, useFileOrThrow } from "./store_files.ts";
 
 /** Shortest time between two checks for changed files. A new connection causes a check. */
 const lookEveryMs = 1000;
 /**
- * With a revocation list, a timer causes checks too: open connections must end when their certificate is
- * revoked.
+ * A timer causes checks too. A port between servers may get no connection for weeks, and the warnings of
+ * expiry must end when the files are renewed.
  */
+const idleLookMs = 60_000;
+/** With a revocation list the timer is faster: connections must end when their certificate is revoked. */
 const revokedLookMs = 2000;
 /** Maximum number of revoked certificates that one log line names. */
 const namesMax = 10;
@@ -55,7 +54,7 @@ interface TlsOptions {
 export class TlsIdentity {
   readonly #config: TlsSettings;
   readonly #logger: Logger;
-  readonly #usage: string;
+  readonly #use: CertificateUse;
   #options: TlsOptions;
   #seen: string;
   #lookedMs = performance.now();
@@ -69,25 +68,33 @@ export class TlsIdentity {
   readonly #open = new Set<BunSocket>();
   /** This server's certificate, as PEM. */
   certificate = "";
+  /** The certificates that this server sends in a handshake. */
+  shown!: CertificateWithSigners;
+  /** The certificates of the trust store. */
+  trusted: readonly X509Certificate[] = [];
 
   /**
-   * @param usage Chooses among several keys of the store.
+   * @param use By default, the certificate is shown to clients.
    * @throws {ConfigError} If a file is missing, a password is wrong, or key and certificate do not belong
    *   together.
    */
   constructor(
-    config: TlsSettings,
+    config: TlsSettings & { readonly dialStores?: DialStores },
     logger: Logger,
     expiry = new ExpiryWarnings(logger, Date.now),
-    usage: string = Usage.serverAuth,
+    use: CertificateUse = {
+      usage: Usage.serverAuth,
+      checkedWith: (config.dialStores ?? config).trustStore,
+      isForClients: true,
+    },
   ) {
-    this.#usage = usage;
+    this.#use = use;
     this.#expiry = expiry;
     this.#config = config;
     this.#logger = logger;
     this.#seen = this.#readFileStamps();
     this.#options = this.#load();
-    if (config.revokedPath !== undefined) setInterval(() => this.options, revokedLookMs).unref();
+    setInterval(() => this.options, config.revokedPath === undefined ? idleLookMs : revokedLookMs).unref();
   }
 
   /** From now on, closes the connection when the certificate of its peer is revoked. */
@@ -183,29 +190,17 @@ export class TlsIdentity {
     const { prefix, keyStore, trustStore, revokedPath, clientAuth, versions, cipherSuites } = this.#config;
     const keyStoreKey = `${keyStore.key}.location`;
     const ciphers = formatCipherList(cipherSuites ?? [], prefix);
-    const { keys } = open(keyStore);
+    const { keys } = openStore(keyStore);
     if (keys.length === 0) throw makeFileError(keyStore.path, keyStoreKey, "has no private key");
-    const trusted = trustStore === undefined ? [] : open(trustStore).trusted;
-    if (trustStore !== undefined && trusted.length === 0) {
-      throw makeFileError(
-        trustStore.path,
-        `${trustStore.key}.location`,
-        "has no CA certificate",
-      );
-    }
-    const authorities = trustStore === undefined
-      ? []
-      : useFileOrThrow(trustStore.path, `${trustStore.key}.location`, () =>
-        trusted.map((pem) =>
-          new X509Certificate(pem)
-        ));
-    const trustedEndMs = Math.max(...authorities.map(readExpiryMs));
+    const { pems: trusted = [], certificates: authorities = [] } = trustStore
+      ? openTrustStore(trustStore)
+      : {};
     const revoked = revokedPath === undefined
       ? []
-      : parse(revokedPath, `${prefix}crl.location`, "used", readRevocationLists);
+      : parseFile(revokedPath, `${prefix}crl.location`, "used", readRevocationLists);
     if (revoked.length > 0) this.#warnOfMissingIssuers(authorities);
     return useFileOrThrow(keyStore.path, keyStoreKey, () => {
-      const { own, privateKey, others, untilMs } = chooseKey(keys, Date.now(), this.#usage);
+      const { own, privateKey, others, untilMs } = chooseKey(keys, Date.now(), this.#use.usage);
       this.certificate = own;
       this.#keyUntilMs = untilMs;
       const { context } = createSecureContext({
@@ -223,17 +218,11 @@ export class TlsIdentity {
       });
       this.#revoked = revoked;
       this.#sharedNames = findSharedNames(authorities);
-      this.#warnOfSharedName(new X509Certificate(own));
+      this.shown = { own: new X509Certificate(own), others: others.map((pem) => new X509Certificate(pem)) };
+      this.trusted = authorities;
+      this.#warnOfSharedName(this.shown.own);
       this.#expiry.replace(this, [
-        {
-          what: "This server's certificate",
-          path: keyStore.path,
-          endsMs: readExpiryMs(new X509Certificate(own)),
-        },
-        // Peers can connect until the last CA certificate expires, so warn only about that certificate.
-        ...(trustStore === undefined
-          ? []
-          : [{ what: "The last trusted CA certificate", path: trustStore.path, endsMs: trustedEndMs }]),
+        ...listCertificateEndings(this, this.#config, this.#use),
         ...revoked.flatMap(({ nextUpdateMs: endsMs }) =>
           endsMs === undefined ? [] : [{ what: "A certificate revocation list", path: revokedPath!, endsMs }]
         ),
@@ -273,7 +262,9 @@ export class TlsIdentity {
   /** @returns Inode, modification time and size of all files: it changes when a file does. */
   #readFileStamps(): string {
     const { keyStore, trustStore, revokedPath } = this.#config;
-    const stores = [keyStore, trustStore].flatMap((store) => [store?.path, store?.passwordPath]);
+    const stores = [keyStore, trustStore, this.#use.checkedWith].flatMap((
+      store,
+    ) => [store?.path, store?.passwordPath]);
     return [...stores, revokedPath].filter((path) => path !== undefined).map((path) => {
       try {
         const { ino, mtimeMs, size } = statSync(path);
@@ -296,54 +287,6 @@ function formatCipherList(suites: readonly string[], prefix: string): string {
     if (name !== undefined) return name;
     throw new ConfigError([{ where: `${prefix}ciphersuites`, rule: `${suite} is unknown or outdated` }]);
   }).join(":");
-}
-
-function open(file: StoreFile): Store {
-  const { key } = file;
-  const password = file.passwordPath === undefined
-    ? file.password
-    : decodePasswordFile(read(file.passwordPath, `${key}.passwordPath`));
-  return parse(file.path, `${key}.location`, "read", (bytes) => readStore(bytes, password, storeCrypto));
-}
-
-/** @param verb For the message: the file cannot be "read", or cannot be "used". */
-function parse<T>(path: string, key: string, verb: string, parser: (bytes: Uint8Array) => T): T {
-  try {
-    return parser(read(path, key));
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    throw makeFileError(path, key, `cannot be ${verb}: ${error.message}`);
-  }
-}
-
-/** @returns The result of `use`. @throws {ConfigError} If the file's content cannot be used. */
-function useFileOrThrow<T>(path: string, key: string, use: () => T): T {
-  try {
-    return use();
-  } catch (error) {
-    throw makeFileError(path, key, `cannot be used: ${describeTlsError(error)}`);
-  }
-}
-
-/** @returns When a certificate expires, in ms since 1970. */
-function readExpiryMs({ validTo }: X509Certificate): number {
-  return Date.parse(validTo);
-}
-
-function read(path: string, key: string): Uint8Array {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    const { code } = error as { readonly code: DiskErrorCode };
-    const reason = code === "EACCES"
-      ? `permission denied for ${userName()}, the user that runs this server`
-      : new DiskError(code, path, "read").reason;
-    throw makeFileError(path, key, `cannot be read: ${reason}`);
-  }
-}
-
-function makeFileError(path: string, key: string, rule: string): ConfigError {
-  return new ConfigError([{ where: path, rule: `the file set in ${key} ${rule}` }]);
 }
 
 /** @returns The message for a certificate that TLS found invalid. */

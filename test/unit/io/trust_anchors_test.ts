@@ -145,7 +145,7 @@ describe("of several keys in a store, a server takes", () => {
       settingsOf("three_keys.p12", "ca.pem"),
       silentLogger,
       undefined,
-      Usage.clientAuth,
+      { usage: Usage.clientAuth, checkedWith: undefined },
     );
     expect(identity.certificate).toBe(chooseKey(keys, Date.now(), Usage.clientAuth).own);
   });
