@@ -9,6 +9,7 @@ import type { TlsOptions } from "../../../mod.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import { formatIssuer } from "../../../src/io/tls/certificate_names.ts";
 import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
+import { canVerify, hasTrustedSigner } from "../../../src/io/tls/signers.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
 import { isPem, loadTlsOptions, readServerKey } from "../../lib/kit/connect/client_tls.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
@@ -101,12 +102,10 @@ function findChainProblem(
 ): string | undefined {
   const [own, ...others] = parseCertificates(chain);
   if (!isValid(own)) return `it is valid from ${own.validFrom} to ${own.validTo}`;
-  const isTrusted = (certificate: X509Certificate, left: readonly X509Certificate[]): boolean =>
-    authorities.some((each) => each.raw.equals(certificate.raw) || certificate.verify(each.publicKey)) ||
-    left.some((each) =>
-      certificate.verify(each.publicKey) && isTrusted(each, left.filter((other) => other !== each))
-    );
-  if (isTrusted(own, others)) return undefined;
+  if (hasTrustedSigner({ own, others }, authorities, canVerify)) return undefined;
+  if (hasTrustedSigner({ own, others }, authorities)) {
+    return "Zoon does not support the algorithm of a signature in its chain";
+  }
   const issuer = formatIssuer(own);
   return `it is signed by ${issuer}, and neither ${ca} nor the file itself has the certificate chain to that issuer`;
 }
