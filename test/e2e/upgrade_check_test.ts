@@ -14,6 +14,7 @@ import type { ServerEvidence } from "../../cli/lib/servers/server_evidence.ts";
 import { changesFromApache } from "../../cli/monitor/upgrade_check/apache_releases.ts";
 import { planUpgrade } from "../../cli/monitor/upgrade_check/plan.ts";
 import { listNameChanges } from "../../cli/monitor/upgrade_check/logins.ts";
+import { configureStores, makeAuthority, makeServerCertificate } from "../kit/certificate_chains.ts";
 import { load } from "../kit/load_config.ts";
 import { runProcessSync } from "../kit/process.ts";
 import { startServer } from "../kit/server.ts";
@@ -163,6 +164,23 @@ test("a key store with which the server would not start is an obstacle", async (
   expect(await check(conf)).toMatchObject({
     code: 1,
     plan: { obstacles: [{ where: store, seen: expect.stringContaining("unsupported cipher") }] },
+  });
+});
+
+test("a certificate that fails in a handshake is an obstacle between servers, and is printed for clients", async () => {
+  const authority = makeAuthority("zk");
+  const stores = { keyStore: [makeServerCertificate(authority)], trustStore: [authority] };
+  const { directory } = configureStores(["ssl.quorum."], stores);
+  const { code, plan } = await check(directory);
+  expect([code, plan.obstacles]).toEqual([1, [{
+    severity: "error",
+    where: join(directory, "keyStore"),
+    seen: expect.stringContaining("Zoon servers refuse this certificate"),
+    advice: expect.stringContaining("same name as its authority"),
+  }]]);
+  expect(await check(configureStores(["ssl."], stores).directory)).toMatchObject({
+    code: 0,
+    plan: { changes: expect.arrayContaining([expect.stringContaining("commands refuse this certificate")]) },
   });
 });
 

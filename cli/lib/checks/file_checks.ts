@@ -57,7 +57,9 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
   if (pid === undefined) checkStart(config, add);
   const nearby = findDataNearConfig(config);
   if (nearby !== undefined) add("warning", nearby.seen, nearby.advice);
-  await checkCertificates(config, add);
+  for (const { severity, seen, advice, where } of await checkCertificates(config)) {
+    add(severity, seen, advice, where);
+  }
   checkLock(config, pid, add);
   checkDiskSpeed(config, add);
   checkMemory(pid, checkData(config, add)?.store.totalBytes ?? 0, add);

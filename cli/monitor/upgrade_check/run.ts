@@ -102,11 +102,11 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
       obstacles.push({ severity: "error", where: `${line}`, seen, advice: `${remedy}` });
     }
   }
-  const { obstacles: tlsObstacles, unchecked } = await checkTlsFiles(config, zooCfg);
+  const { obstacles: tlsObstacles, changes: tlsChanges, unchecked } = await checkTlsFiles(config);
   const logins = await checkLogins(config, notices, zooCfg);
   const script = isDataDir ? { obstacles: [] } : checkStartScript(zooCfg, sources);
   obstacles.push(...script.obstacles, ...tlsObstacles, ...logins.obstacles);
-  changes.push(...logins.changes);
+  changes.push(...tlsChanges, ...logins.changes);
   unchecked.push(...new Set(logins.unchecked));
   if (obstacles.length > 0) return { obstacles, order: [], changes };
   if (isObserverMaster(config)) {

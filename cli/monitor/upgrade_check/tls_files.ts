@@ -1,19 +1,23 @@
 import { accessSync, constants } from "node:fs";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { checkCertificates } from "../../lib/checks/certificate_checks.ts";
-import { createCollector } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 
-/** @returns The errors that `doctor` finds in the TLS files, and the files that this user may not read. */
+/**
+ * @returns The errors that `doctor` finds in the TLS files, its warnings of failed handshakes with clients,
+ *   and the files that this user may not read.
+ */
 export async function checkTlsFiles(
   config: ServerConfig,
-  zooCfg: string,
-): Promise<{ readonly obstacles: Finding[]; readonly unchecked: string[] }> {
-  const findings: Finding[] = [];
-  await checkCertificates(config, createCollector(findings, zooCfg));
+): Promise<{ readonly obstacles: Finding[]; readonly changes: string[]; readonly unchecked: string[] }> {
+  const findings = await checkCertificates(config);
   const errors = findings.filter(({ severity }) => severity === "error");
   const unchecked = [...new Set(errors.map(({ where }) => where))].filter(isReadDenied);
-  return { obstacles: errors.filter(({ where }) => !unchecked.includes(where)), unchecked };
+  const obstacles = errors.filter(({ where }) => !unchecked.includes(where))
+    .map(({ severity, where, seen, advice }) => ({ severity, where, seen, advice }));
+  const changes = findings.filter(({ severity, failsHandshake }) => severity === "warning" && failsHandshake)
+    .map(({ where, seen, advice }) => `${where}: ${seen} → ${advice}`);
+  return { obstacles, changes, unchecked };
 }
 
 export function isReadDenied(path: string): boolean {
