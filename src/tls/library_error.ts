@@ -32,18 +32,31 @@ const reasons: readonly (readonly [RegExp, string])[] = [
 
 /** @returns The message of an error. Codes from the TLS library are replaced with plain words. */
 export function describeTlsError(error: unknown): string {
-  const { code = "", message = String(error) } = error as { code?: string; message?: string };
-  if (
-    !/error:[0-9a-f]{6,}:|OPENSSL|^ERR_(?:OSSL|SSL|BORINGSSL|MISSING_PASSPHRASE)/im.test(
-      `${code}\n${message}`,
-    )
-  ) {
-    return message;
-  }
-  const words = `${code} ${message}`.toLowerCase().replaceAll("_", " ");
+  const { message = String(error) } = error as { message?: string };
+  const words = readLibraryWords(error);
+  if (words === undefined) return message;
   const known = reasons.find(([pattern]) => pattern.test(words));
   if (known !== undefined) return known[1];
   // An example message: "error:10000410:SSL routines:OPENSSL_internal:SSLV3_ALERT_HANDSHAKE_FAILURE".
   const [, reason = message] = /routines:[^:]*:([^:\n]+)/.exec(message) ?? [];
   return `TLS fails: ${reason.toLowerCase().replaceAll("_", " ")}`;
+}
+
+/**
+ * @returns False if a handshake has failed for another reason than the peer's certificate: a message was
+ *   damaged, or the peer has sent an alert.
+ */
+export function isAboutPeerCertificate(error: Error): boolean {
+  const words = readLibraryWords(error);
+  // The errors of a chain's check are not in the library's format.
+  return words === undefined || (/cert|key|algorithm|signature type/.test(words) && !words.includes("alert"));
+}
+
+/** @returns Code and message in lower case; undefined if the error is not in the TLS library's format. */
+function readLibraryWords(error: unknown): string | undefined {
+  const { code = "", message = String(error) } = error as { code?: string; message?: string };
+  const format = /error:[0-9a-f]{6,}:|OPENSSL|^ERR_(?:OSSL|SSL|BORINGSSL|MISSING_PASSPHRASE)/im;
+  return format.test(`${code}\n${message}`)
+    ? `${code} ${message}`.toLowerCase().replaceAll("_", " ")
+    : undefined;
 }

@@ -8,7 +8,7 @@ import {
   type Resolve,
   Usage,
 } from "./certificate_names.ts";
-import { describeInvalidCertificate } from "./tls_identity.ts";
+import { describeFailedHandshake } from "./tls_identity.ts";
 
 /** TLS error code for a certificate that is valid, but issued for another name. */
 const otherName = "ERR_TLS_CERT_ALTNAME_INVALID";
@@ -55,7 +55,7 @@ export class PeerNames {
     error: (Error & { readonly code?: string }) | null | undefined,
     { host, address }: Dialled,
   ): string | undefined {
-    if (error && error.code !== otherName) return describeInvalidCertificate(certificate, error);
+    if (error && error.code !== otherName) return describeFailedHandshake(certificate, error);
     if (!this.#options.config.checksNames) return undefined;
     const shown = new X509Certificate(certificate);
     if (matchesHost(shown, address) || matchesHost(shown, host)) return undefined;

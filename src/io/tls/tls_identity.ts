@@ -5,7 +5,7 @@ import type { Logger } from "../../base/log.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import { type DialStores, isTls13Suite, type TlsSettings } from "../../config/tls_config.ts";
 import { toOpenSslCipherName } from "../../tls/cipher_suites.ts";
-import { describeTlsError } from "../../tls/library_error.ts";
+import { describeTlsError, isAboutPeerCertificate } from "../../tls/library_error.ts";
 import { hasAuthorityKeyId } from "../../tls/certificate.ts";
 import { isRevoked, readRevocationLists, type RevocationList } from "../../tls/revocation_list.ts";
 import type { BunSocket } from "../network/bun_socket.ts";
@@ -157,7 +157,7 @@ export class TlsIdentity {
   ): string | undefined {
     if (error === null) return undefined;
     if (certificate !== undefined) {
-      return describeInvalidCertificate(certificate, error) + this.explainSharedNames(error);
+      return describeFailedHandshake(certificate, error) + this.explainSharedNames(error);
     }
     if (!missingCertificatePattern.test(error.message)) return describeTlsError(error);
     return this.#config.clientAuth === "need"
@@ -289,8 +289,9 @@ function formatCipherList(suites: readonly string[], prefix: string): string {
   }).join(":");
 }
 
-/** @returns The message for a certificate that TLS found invalid. */
-export function describeInvalidCertificate(certificate: Uint8Array, error: Error): string {
+/** @returns The message for a handshake that has failed after the peer showed its certificate. */
+export function describeFailedHandshake(certificate: Uint8Array, error: Error): string {
+  if (!isAboutPeerCertificate(error)) return describeTlsError(error);
   const shown = new X509Certificate(certificate);
   return `the certificate of ${formatSubject(shown)}, signed by ${formatIssuer(shown)}, ` +
     `is not valid here: ${describeTlsError(error)}`;

@@ -136,7 +136,7 @@ slowTest.each([...handshakeRecords])(
       }
     }
     expect(reasons).toContain("a TLS message is damaged");
-    expect([...reasons].join()).not.toMatch(/password|bug/);
+    expect([...reasons].join()).not.toMatch(/password|bug|not valid/);
   },
 );
 
