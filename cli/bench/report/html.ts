@@ -5,7 +5,10 @@ import { formatCell, toSingleLine } from "./formats.ts";
 import type { Line, Presentation } from "./presentation.ts";
 import type { Table } from "./tables.ts";
 
-/** Style sheet of the page. It uses the same colours as the console. */
+/**
+ * Style sheet of the page. It uses the same colours as the console. In print the charts are in no grid and
+ * no scrolling box, where Firefox would split them.
+ */
 const style = `
 :root { color-scheme: light dark; --line: light-dark(#e1e6e3, #2b3430); --quiet: light-dark(#5b6862, #95a39c); }
 body { max-width: 1040px; margin: 0 auto; padding: 20px 24px; font: 14px/1.5 system-ui, sans-serif; overflow-wrap: anywhere;
@@ -27,6 +30,10 @@ svg { display: block; } text { font-size: 11px; fill: var(--quiet); } circle, .m
 path { fill: none; stroke: currentcolor; stroke-width: 1.6; stroke-linejoin: round; } .grid { stroke: var(--line); stroke-width: 1; }
 .missed { stroke-width: 2; color: light-dark(#b3261e, #ff9c93); } .mark path { stroke-width: 1; stroke-dasharray: 4 3; } rect { fill: currentcolor; opacity: 0.07; }
 dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; font-size: 12px; }
+@media print {
+  section { overflow: visible; } .charts { display: block; } figure { max-width: 560px; margin: 14px 0; }
+  figure, tr, .remarks { break-inside: avoid; } i, .remarks { print-color-adjust: exact; -webkit-print-color-adjust: exact; }
+}
 `;
 
 const text = (raw: string) => Bun.escapeHTML(toSingleLine(raw));

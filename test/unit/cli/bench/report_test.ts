@@ -244,6 +244,13 @@ describe("a goal that the figures meet", () => {
     expect(formatHtml(presentation)).toMatch(/class="mark limit".*?>p99&lt;1s</);
   });
 
+  test("has a page that prints each chart in one piece, with the colours of its legend", () => {
+    const page = formatHtml(runWithGoal(false).presentation);
+    expect(page).toMatch(/@media print \{\s*section \{ overflow: visible; \} \.charts \{ display: block;/);
+    expect(page).toMatch(/\bfigure\b[^{}]*\{ break-inside: avoid;/);
+    expect(page).toMatch(/\} i\b[^{}]*\{ print-color-adjust: exact;/);
+  });
+
   test("has the names of equal limits side by side", () => {
     const question = readQuestion({ rate: [100], goal: parseGoalFlag("p99<1s,max<1s") });
     const outcome = outcomeOf({ gets: 100 }, { plan: question.variants[0].load });
