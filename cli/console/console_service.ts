@@ -176,7 +176,7 @@ export class ConsoleService {
       formatEvent("session", session.view),
       formatEvent("ensemble", ensembleView()),
     ]);
-    return new Response(stream, { headers: { ...safeHeaders, "content-type": "text/event-stream" } });
+    return streamResponse(stream, "text/event-stream");
   }
 
   async #serveZnode(path: string): Promise<Response> {
@@ -198,7 +198,6 @@ export class ConsoleService {
     await client.getData(path);
     return await readWatchers(
       ensemble.addresses,
-      ensemble.zoonAddresses,
       ask,
       withChroot(target.chroot, path),
       hex(client.sessionId),
@@ -237,7 +236,7 @@ export class ConsoleService {
       },
       cancel: () => cancelled.abort(),
     });
-    return new Response(stream, { headers: { ...safeHeaders, "content-type": "application/x-ndjson" } });
+    return streamResponse(stream, "application/x-ndjson");
   }
 
   #describeError(error: ZkError): Promise<string> {
@@ -275,6 +274,13 @@ async function readJsonBody(request: Request): Promise<unknown> {
 
 function jsonResponse(value: unknown): Response {
   return Response.json(value, { headers: safeHeaders });
+}
+
+function streamResponse(stream: ReadableStream<Uint8Array>, type: string): Response {
+  // Without the last header, nginx holds the stream back until its buffer is full.
+  return new Response(stream, {
+    headers: { ...safeHeaders, "content-type": type, "x-accel-buffering": "no" },
+  });
 }
 
 /** @returns An error response. The page shows its message. */

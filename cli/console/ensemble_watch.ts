@@ -93,11 +93,6 @@ export class EnsembleWatch {
     return this.#servers.map(({ address }) => address);
   }
 
-  /** The polled servers that run Zoon. They know four-letter words that Apache's servers do not. */
-  get zoonAddresses(): readonly ServerAddress[] {
-    return this.#servers.filter(({ view }) => view.version?.includes("zoon")).map(({ address }) => address);
-  }
-
   /** @param sinceMs Omit samples taken at or before this time, in ms since 1970. */
   view(sinceMs: number): Omit<EnsembleView, "probes"> {
     return {

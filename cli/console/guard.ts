@@ -58,7 +58,13 @@ export function findRefusal({ method, headers }: GuardedRequest, settings: Guard
   if (method !== "POST") return { status: 405, message: `${method} is not supported.` };
   const origin = headers.get("origin");
   if (origin === null || !URL.canParse(origin) || new URL(origin).host !== host.toLowerCase()) {
-    return { status: 403, message: "Changes are accepted only from the console's own page." };
+    return {
+      status: 403,
+      message: "Changes are accepted only from the console's own page. " +
+        `The Host header ${JSON.stringify(host)} does not match ` +
+        `the Origin header ${JSON.stringify(origin ?? "")}. ` +
+        'A proxy must pass on the Host header of the browser: in nginx, add "proxy_set_header Host $http_host;".',
+    };
   }
   if (!isSameSecret(headers.get(tokenHeader) ?? "", settings.token)) {
     return { status: 403, message: "The console was restarted. Reload the page." };

@@ -91,6 +91,8 @@ export interface SessionView {
   readonly ephemerals: number;
   /** Why the session's client is unknown; null if the client is known. */
   readonly problem: string | null;
+  /** Which answers of the servers are missing; null if none is. */
+  readonly note: string | null;
 }
 
 /** Sessions that watch a znode. */

@@ -1,5 +1,5 @@
 /** Extracts a session's client address, expiry time and watches from the replies to four-letter words. */
-import { saysNotInWhitelist } from "../../src/admin/refusal_text.ts";
+import { saysNotInWhitelist, saysNotServing } from "../../src/admin/refusal_text.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
 import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
@@ -9,8 +9,17 @@ const answerMaxMs = 2_000;
 const watchersMax = 100;
 
 interface Answer {
-  readonly server: string;
+  readonly address: ServerAddress;
+  readonly word: string;
+  /** "refused" means that the word is not in the server's whitelist. */
+  readonly kind: "complete" | "refused" | "missing";
+  /** Empty unless the answer is complete. */
   readonly text: string;
+}
+
+interface Connection {
+  readonly client: string;
+  readonly timeoutMs: number | null;
 }
 
 /** Asks each server for its connections, and the leader for the time of expiry. Never rejects. */
@@ -23,7 +32,7 @@ export async function readSession(
     sendWordToAllServers(servers, ask, "cons"),
     sendWordToAllServers(servers, ask, "dump"),
   ]);
-  const place = locateSession(connections, session);
+  const place = locateSessions(connections).get(session);
   const lives = dumps.map(({ text }) => parseSessionDump(text, session, Date.now()));
   const expiresInMs = lives.find((life) => life.expiresInMs !== null)?.expiresInMs ?? null;
   return {
@@ -32,31 +41,33 @@ export async function readSession(
     timeoutMs: place?.timeoutMs ?? null,
     expiresInMs,
     ephemerals: Math.max(...lives.map(({ ephemerals }) => ephemerals), 0),
-    problem: place === null ? explainMissingClient(connections, "cons", expiresInMs === null) : null,
+    problem: place === undefined ? explainMissingClient(connections, expiresInMs === null) : null,
+    // A refused `cons` matters only if the client is unknown, and then `problem` names it.
+    note: describeGaps([...connections.filter(({ kind }) => kind !== "refused"), ...dumps]),
   };
 }
 
 /**
  * Asks each server who watches a znode. Never rejects.
  *
- * @param zoonServers Those of the servers that are Zoon's. Apache's do not tell who watches children.
  * @param own The console's session.
  */
 export async function readWatchers(
   servers: readonly ServerAddress[],
-  zoonServers: readonly ServerAddress[],
   ask: typeof sendFourLetterWord,
   serverPath: string,
   own: string,
 ): Promise<WatchersReply> {
   const [data, children, connections] = await Promise.all([
     sendWordToAllServers(servers, ask, "wchp"),
-    sendWordToAllServers(zoonServers, ask, "wchl"),
+    Promise.all(servers.map((server) => askForChildWatches(server, ask))),
     sendWordToAllServers(servers, ask, "cons"),
   ]);
+  const places = locateSessions(connections);
   const found = new Map<string, Watcher>();
   for (const [answers, part] of [[data, "data"], [children, "children"]] as const) {
-    for (const { server, text } of answers) {
+    for (const { address, text } of answers) {
+      const server = formatServer(address);
       for (const session of parseWatchers(text, serverPath)) {
         const { parts = [] } = found.get(session) ?? {};
         found.set(session, {
@@ -64,7 +75,7 @@ export async function readWatchers(
           parts: [...parts, part],
           isConsole: session === own,
           server,
-          client: locateSession(connections, session)?.client ?? null,
+          client: places.get(session)?.client ?? null,
         });
       }
     }
@@ -72,64 +83,86 @@ export async function readWatchers(
   return {
     watchers: [...found.values()].slice(0, watchersMax),
     more: Math.max(0, found.size - watchersMax),
-    problem: describeRefusedWords({ wchp: data, wchl: children, cons: connections }),
+    problem: describeGaps([...data, ...children, ...connections]),
   };
 }
 
-/** @returns Advice to whitelist the four-letter words that servers refused; null if none was refused. */
-function describeRefusedWords(answers: Readonly<Record<string, readonly Answer[]>>): string | null {
-  const words = Object.keys(answers).filter((word) => isForbidden(word, answers[word]));
-  return words.length === 0
-    ? null
-    : `Some servers do not report this: add ${words.join(", ")} to their 4lw.commands.whitelist.`;
+/** @returns Which words were refused, and which servers gave no answer; null if all answers are complete. */
+function describeGaps(answers: readonly Answer[]): string | null {
+  const list = (wanted: Answer["kind"], toName: (answer: Answer) => string) =>
+    [...new Set(answers.filter(({ kind }) => kind === wanted).map(toName))].join(", ");
+  const words = list("refused", ({ word }) => word);
+  const servers = list("missing", ({ address }) => formatServer(address));
+  return [
+    words && `Some servers do not report this: add ${words} to their 4lw.commands.whitelist.`,
+    servers && `This may be incomplete: an answer from ${servers} is missing. ` +
+      "Either the list is too long to fetch, or the Servers page shows a problem there.",
+  ].filter(Boolean).join(" ") || null;
 }
 
-async function sendWordToAllServers(
+function sendWordToAllServers(
   servers: readonly ServerAddress[],
   ask: typeof sendFourLetterWord,
   word: string,
 ): Promise<readonly Answer[]> {
-  return await Promise.all(servers.map(async (server) => {
-    const answer = await ask(server, word, answerMaxMs);
-    return { server: formatServer(server), text: answer.kind === "text" ? answer.text : "" };
-  }));
+  return Promise.all(servers.map((server) => sendWord(server, ask, word)));
 }
 
-function isForbidden(word: string, answers: readonly Answer[]): boolean {
-  return answers.some(({ text }) => saysNotInWhitelist(text, word));
+async function sendWord(
+  address: ServerAddress,
+  ask: typeof sendFourLetterWord,
+  word: string,
+): Promise<Answer> {
+  const answer = await ask(address, word, answerMaxMs);
+  const text = answer.kind === "text" ? answer.text : "";
+  if (saysNotInWhitelist(text, word)) return { address, word, kind: "refused", text: "" };
+  // Even an empty list ends with a newline. Without one, the connection failed or ended early.
+  return text.endsWith("\n") && !saysNotServing(text)
+    ? { address, word, kind: "complete", text }
+    : { address, word, kind: "missing", text: "" };
 }
 
-function explainMissingClient(answers: readonly Answer[], word: string, isUnknown: boolean): string {
-  if (isForbidden(word, answers)) {
-    return `add ${word} to the servers' 4lw.commands.whitelist to see its address`;
+/** Only Zoon's servers tell who watches children. Apache's would log `wchl` as a broken request. */
+async function askForChildWatches(address: ServerAddress, ask: typeof sendFourLetterWord): Promise<Answer> {
+  const srvr = await sendWord(address, ask, "srvr");
+  return /^Zookeeper version: .*zoon/.test(srvr.text)
+    ? await sendWord(address, ask, "wchl")
+    : { ...srvr, text: "" };
+}
+
+function explainMissingClient(connections: readonly Answer[], isUnknown: boolean): string {
+  if (connections.some(({ kind }) => kind === "refused")) {
+    return "add cons to the servers' 4lw.commands.whitelist to see its address";
   }
-  return isUnknown ? "the session has ended, or no server reports it" : "its client is not connected";
+  if (isUnknown) return "the session has ended, or no server reports it";
+  return connections.some(({ kind }) => kind === "missing")
+    ? "its client is not connected to a server that answered"
+    : "its client is not connected";
 }
 
-function locateSession(answers: readonly Answer[], session: string) {
-  for (const { server, text } of answers) {
-    const connection = parseConnection(text, session);
-    if (connection !== null) return { server, ...connection };
+/** @returns The connection and the server of each session in the replies to `cons`. */
+function locateSessions(answers: readonly Answer[]): ReadonlyMap<string, Connection & { server: string }> {
+  const places = new Map<string, Connection & { server: string }>();
+  for (const { address, text } of answers) {
+    const server = formatServer(address);
+    for (const [session, connection] of parseConnections(text)) {
+      places.set(session, { ...connection, server });
+    }
   }
-  return null;
+  return places;
 }
 
-/**
- * @returns Address and session timeout of the client in the reply to `cons`; null if the session is not in
- *   it.
- */
-export function parseConnection(
-  text: string,
-  session: string,
-): { readonly client: string; readonly timeoutMs: number | null } | null {
+/** @returns Address and session timeout of each client in the reply to `cons`, by session. */
+export function parseConnections(text: string): ReadonlyMap<string, Connection> {
+  const connections = new Map<string, Connection>();
   for (const line of text.split("\n")) {
     const [, client] = /^\s*\/(\S+?)\[\d+\]\(/.exec(line) ?? [];
-    const [, id] = /[(,]sid=(0x[\da-f]+)[,)]/.exec(line) ?? [];
-    if (client === undefined || id !== session) continue;
+    const [, session] = /[(,]sid=(0x[\da-f]+)[,)]/.exec(line) ?? [];
+    if (client === undefined || session === undefined) continue;
     const [, timeout] = /,to=(\d+)/.exec(line) ?? [];
-    return { client, timeoutMs: timeout === undefined ? null : Number(timeout) };
+    connections.set(session, { client, timeoutMs: timeout === undefined ? null : Number(timeout) });
   }
-  return null;
+  return connections;
 }
 
 /** Every time zone's UTC offset is a multiple of 15 minutes. */
@@ -172,10 +205,6 @@ export function parseSessionDump(
 export function parseWatchers(text: string, path: string): string[] {
   const start = text.startsWith(`${path}\n`) ? 0 : text.indexOf(`\n${path}\n\t`) + 1;
   if (start === 0 && !text.startsWith(`${path}\n`)) return [];
-  const sessions: string[] = [];
-  for (const line of text.slice(start + path.length + 1).split("\n", 10_000)) {
-    if (!line.startsWith("\t0x")) break;
-    sessions.push(line.trim());
-  }
-  return sessions;
+  // The sticky flag ends the matches at the next path.
+  return Array.from(text.slice(start + path.length + 1).matchAll(/\t(0x.*)\n/gy), ([, session]) => session);
 }

@@ -1,5 +1,5 @@
 /** Drives a headless Chromium over its DevTools protocol. */
-import { type RunningProcess, startProcess } from "../kit/process.ts";
+import { startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 
@@ -14,17 +14,26 @@ interface Reply {
   readonly error?: { readonly message: string };
 }
 
-/** One browser with one page. */
+interface Target {
+  readonly id: string;
+  readonly type: string;
+  readonly webSocketDebuggerUrl: string;
+}
+
+/** One tab of a browser. Disposing of the first tab ends the browser. */
 export class Browser implements AsyncDisposable {
   /** What the page logged as an error, uncaught exceptions included. */
   readonly errors: string[] = [];
-  readonly #process: RunningProcess;
+  /** Address of the browser's debugging port. */
+  readonly #url: string;
+  readonly #close: () => Promise<unknown>;
   readonly #socket: WebSocket;
   readonly #waiting = new Map<number, PromiseWithResolvers<Record<string, unknown>>>();
   #lastId = 0;
 
-  private constructor(process: RunningProcess, socket: WebSocket) {
-    this.#process = process;
+  private constructor(url: string, socket: WebSocket, close: () => Promise<unknown>) {
+    this.#url = url;
+    this.#close = close;
     this.#socket = socket;
     socket.onmessage = ({ data }) => this.#onReply(JSON.parse(String(data)));
   }
@@ -49,19 +58,37 @@ export class Browser implements AsyncDisposable {
       "the debugging port",
       () => /ws:\/\/127\.0\.0\.1:(\d+)\//.exec(process.err)?.[1],
     );
-    const targets = await (await fetch(`http://127.0.0.1:${port}/json/list`)).json() as {
-      type: string;
-      webSocketDebuggerUrl: string;
-    }[];
-    const socket = new WebSocket(targets.find(({ type }) => type === "page")!.webSocketDebuggerUrl);
+    const url = `http://127.0.0.1:${port}`;
+    const targets = await (await fetch(`${url}/json/list`)).json() as Target[];
+    const browser = await Browser.#attach(
+      url,
+      targets.find(({ type }) => type === "page")!,
+      () => process.stop(),
+    );
+    await browser.resize(size);
+    return browser;
+  }
+
+  static async #attach(url: string, target: Target, close: () => Promise<unknown>): Promise<Browser> {
+    const socket = new WebSocket(target.webSocketDebuggerUrl);
     await new Promise((done, fail) => {
       socket.onopen = done;
       socket.onerror = fail;
     });
-    const browser = new Browser(process, socket);
+    const browser = new Browser(url, socket, close);
     await Promise.all(["Page.enable", "Runtime.enable", "Log.enable"].map((method) => browser.send(method)));
-    await browser.resize(size);
     return browser;
+  }
+
+  /** Opens an empty tab, which hides the others. With `inNewWindow` they stay visible. */
+  async openTab({ inNewWindow = false } = {}): Promise<Browser> {
+    const { targetId } = await this.send("Target.createTarget", {
+      url: "about:blank",
+      newWindow: inNewWindow,
+    });
+    const targets = await (await fetch(`${this.#url}/json/list`)).json() as Target[];
+    const close = () => fetch(`${this.#url}/json/close/${targetId}`);
+    return await Browser.#attach(this.#url, targets.find(({ id }) => id === targetId)!, close);
   }
 
   /** Sends a command of the DevTools protocol. */
@@ -144,7 +171,7 @@ export class Browser implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#socket.close();
-    await this.#process.stop();
+    await this.#close();
   }
 
   #onReply({ id, method, params, result, error }: Reply): void {

@@ -11,6 +11,7 @@ import type { RunningProcess } from "../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { patientFlags, startZoon } from "../kit/zoon.ts";
 import { Browser, chromium } from "./browser.ts";
+import { startProxy } from "../kit/proxy.ts";
 import { until } from "../kit/wait.ts";
 
 let hosts: string;
@@ -178,17 +179,16 @@ describe("over HTTP", () => {
       expiresInMs: expect.any(Number),
       ephemerals: 1,
       problem: null,
+      note: null,
     });
     expect((await page.get("watchers?path=/mine")).body).toMatchObject({
       watchers: [{ session, parts: ["data"] }],
       problem: null,
     });
-    // While a page is open, the console knows which servers also tell who watches children.
-    const events = await fetch(`${page.url}/api/events`);
     await zk.getChildren("/mine", { watch: () => {} });
-    const watchers = async () => JSON.stringify((await page.get("watchers?path=/mine")).body);
-    await until("the watches", async () => (await watchers()).includes('"parts":["data","children"]'));
-    await events.body?.cancel();
+    expect((await page.get("watchers?path=/mine")).body.watchers).toMatchObject([{
+      parts: ["data", "children"],
+    }]);
     const lockout = { op: "setAcl", path: "/mine", acl: ["digest:bob:secret:cdrwa"], version: 0 };
     expect(JSON.stringify((await page.post("write", lockout)).body)).toContain("lets nobody in");
     const acl = ["world:anyone:r", "ip:127.0.0.1:cdrwa"];
@@ -200,6 +200,26 @@ describe("over HTTP", () => {
       { scheme: "ip", id: "127.0.0.1", perms: Perms.all },
     ]);
     await zk.delete("/mine");
+    await page.run.stop();
+  });
+
+  test("a list of watches that is too long to fetch does not count as empty", async () => {
+    const page = await Console.start();
+    await using watcher = await connect(hosts);
+    const watch = () => {};
+    await watcher.getData("/", { watch });
+    for (let i = 0; i < 20; i++) await watcher.exists(`/${i}${"x".repeat(900_000)}`, { watch });
+    expect((await page.get("watchers?path=/")).body.problem).toContain(`an answer from ${hosts} is missing`);
+    await page.run.stop();
+  });
+
+  test("streams ask a proxy not to hold them back", async () => {
+    const page = await Console.start();
+    for (const path of ["events", "search?from=/&text=a"]) {
+      const response = await fetch(`${page.url}/api/${path}`);
+      expect(response.headers.get("x-accel-buffering")).toBe("no");
+      await response.body?.cancel();
+    }
     await page.run.stop();
   });
 
@@ -389,6 +409,23 @@ describe("over HTTP", () => {
     await own.close();
     expect(await (await fetch(`${url}/api/undelete?path=/gone`)).json()).toMatchObject({ paths: ["/gone"] });
     expect(await server.stop("SIGTERM")).toMatchObject({ code: 0 });
+  });
+
+  test("the console in a server also lists the watches of its workers' clients", async () => {
+    const flags = ["--client-port", "0", "--data-dir", makeTempPath(), "--workers", "2", "--console", "0"];
+    const server = startZoon(["server", ...flags]);
+    const [, address] = await server.line(/^ready \S+ (\S+)/);
+    const url = await until("the console", () => /Console open address=(http:\S+)\//.exec(server.err)?.[1]);
+    await until("the worker", () => server.err.includes("A worker serves"));
+    // The kernel chooses the process for each client.
+    const clients = await Promise.all(Array.from({ length: 20 }, () => connect(address)));
+    await Promise.all(clients.map((client) => client.getData("/", { watch: () => {} })));
+    expect(await (await fetch(`${url}/api/watchers?path=/`)).json()).toMatchObject({
+      watchers: clients.map(() => ({ client: expect.any(String) })),
+      problem: null,
+    });
+    await Promise.all(clients.map((client) => client.close()));
+    await server.stop();
   });
 
   test("bad requests are explained", async () => {
@@ -667,6 +704,112 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.untilText("by somebody else");
     await zk.delete("/typed");
     await second.run.stop();
+  });
+
+  test("more tabs than the browser has connections work, and a tab that is shown again catches up", async () => {
+    const page = await Console.start("--write");
+    await zk.create("/tabs", "one");
+    await using first = await Browser.open(chromium!, { width: 1000, height: 700 });
+    await first.goTo(`${page.url}/#/tabs`);
+    await first.click("Edit");
+    await first.until(`document.activeElement.matches("textarea")`);
+    await first.type("draft ");
+    const tabs: Browser[] = [];
+    for (const inNewWindow of [false, false, false, false, false, true]) {
+      const tab = await first.openTab({ inNewWindow });
+      await tab.goTo(`${page.url}/#/tabs`);
+      await tab.untilText("may write");
+      tabs.push(tab);
+    }
+    await first.until("document.hidden");
+    await zk.setData("/tabs", "second value");
+    // The last tab of each window is visible.
+    for (const tab of tabs.slice(-2)) await tab.untilText("second value");
+    await first.send("Page.bringToFront");
+    await first.untilText("Somebody else wrote version 1");
+    expect(await first.evaluate<string>(`document.querySelector("textarea").value`)).toContain("draft ");
+    await zk.setData("/tabs", "third value");
+    for (const tab of [first, tabs[5]]) await tab.untilText("third value");
+    await page.run.stop();
+  });
+
+  test("a hidden tab takes over the stream when the tab that reads it leaves the page or closes", async () => {
+    const page = await Console.start();
+    await using hidden = await Browser.open(chromium!, { width: 1000, height: 700 });
+    await hidden.goTo(page.url);
+    await hidden.untilText("read-only");
+    await hidden.evaluate(`{
+      const { fetch } = window;
+      window.streams = 0;
+      window.fetch = (url, init) => fetch(url, init).finally(() => streams += url === "/api/events");
+    }`);
+    const [closing, leaving] = [await hidden.openTab(), await hidden.openTab()];
+    // This tab keeps the others hidden.
+    await hidden.openTab();
+    await leaving.goTo(page.url);
+    await leaving.untilText("read-only");
+    await leaving.goTo("about:blank");
+    await hidden.until("streams > 0 && document.hidden");
+    await hidden.evaluate("streams = 0");
+    await closing.goTo(page.url);
+    await closing.untilText("read-only");
+    await closing[Symbol.asyncDispose]();
+    await hidden.until("streams > 0 && document.hidden");
+    await page.run.stop();
+  });
+
+  test("while no server answers, the reads of hidden tabs do not block the visible one", async () => {
+    await zk.create("/late", "at last");
+    using proxy = await startProxy(hosts.split(",")[0]);
+    proxy.pause();
+    const run = startZoon(["console", "-s", proxy.address]);
+    const [, url] = await run.line(/^(http:\S+)\//);
+    await using first = await Browser.open(chromium!, { width: 1000, height: 700 });
+    for (let i = 0; i < 4; i++) {
+      const tab = i === 0 ? first : await first.openTab();
+      await tab.goTo(`${url}/#/late`);
+      await tab.untilText("read-only");
+    }
+    proxy.resume();
+    await first.send("Page.bringToFront");
+    await first.untilText("at last");
+    await first.untilText("zookeeper");
+    await run.stop();
+  });
+
+  test("the tree shows why the console refuses its requests, for as long as it does", async () => {
+    const page = await Console.start();
+    await using browser = await Browser.open(chromium!, { width: 1000, height: 700 });
+    await browser.send("Page.addScriptToEvaluateOnNewDocument", {
+      source: `window.ownFetch = fetch;
+        window.fetch = (url, init) => ownFetch(url, { ...init, headers: { "x-zoon-token": "wrong" } });`,
+    });
+    await browser.goTo(page.url);
+    await browser.untilText("The console was restarted. Reload the page.");
+    expect(await browser.evaluate<string>(`document.querySelector(".tree").textContent`)).toBe("");
+    await browser.evaluate("void (window.fetch = ownFetch)");
+    await browser.until(`document.querySelector(".line") && !document.querySelector(".problem")`);
+    await page.run.stop();
+  });
+
+  test("a write that is in flight cannot be cancelled", async () => {
+    const page = await Console.start("--write");
+    await zk.create("/slow");
+    using proxy = await startProxy(new URL(page.url).host);
+    await using browser = await Browser.open(chromium!, { width: 1000, height: 700 });
+    await browser.goTo(`http://${proxy.address}/#/slow`);
+    await browser.click("Delete");
+    await browser.untilText("It has no children.");
+    proxy.pause();
+    await browser.evaluate(`document.querySelector("form.change").requestSubmit()`);
+    await browser.until(`document.querySelector("form.change .late")`);
+    await browser.click("Cancel");
+    await browser.press("Escape");
+    await browser.until(`document.querySelector("form.change")?.innerText.includes("Waiting for a server")`);
+    proxy.resume();
+    await browser.until(`location.hash === "#/"`);
+    expect(await isThere("/slow")).toBe(false);
+    await page.run.stop();
   });
 
   test("a deleted subtree is put back by one confirmed click", async () => {

@@ -1,6 +1,7 @@
 /** Talks to the console's server. */
 import type { PageEvents, SearchLine } from "../messages.ts";
 import { buildLoginHeaders } from "./login.ts";
+import { shareStream } from "./shared_stream.ts";
 
 let token = document.querySelector<HTMLMetaElement>('meta[name="zoon-token"]')?.content ?? "";
 
@@ -32,9 +33,9 @@ export function get<T>(path: string, query: Record<string, string> = {}, signal?
 }
 
 /** Sends a POST request. @throws {Error} If it fails, with the server's explanation. */
-export function post<T>(path: string, body: unknown): Promise<T> {
+export function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
   const headers = { "content-type": "application/json" };
-  return readResponse(send(`/api/${path}`, { method: "POST", headers, body: JSON.stringify(body) }));
+  return readResponse(send(`/api/${path}`, { method: "POST", headers, body: JSON.stringify(body), signal }));
 }
 
 /** Like `fetch`, but fails with a readable message if there is no answer. */
@@ -49,7 +50,8 @@ async function send(
 ): Promise<Response> {
   try {
     const headers = { ...init?.headers, ...buildLoginHeaders(), "x-zoon-token": token };
-    return await fetch(url, { ...init, headers });
+    // With its cache, Firefox holds a request back for 20 s while another tab still reads the same URL.
+    return await fetch(url, { ...init, headers, cache: "no-store" });
   } catch (error) {
     if (init?.signal?.aborted === true) throw error;
     throw new Refused(0, "The console is not responding. Try again once the page is connected.");
@@ -58,7 +60,10 @@ async function send(
 
 async function readResponse<T>(sent: Promise<Response>): Promise<T> {
   const response = await sent;
-  const body = await response.json().catch(() => ({}));
+  const body = await response.json().catch((error: Error) => {
+    if (error.name === "AbortError") throw error;
+    return {};
+  });
   if (!response.ok) {
     throw new Refused(
       response.status,
@@ -87,6 +92,11 @@ export type Listeners = { readonly [Name in keyof PageEvents]: (data: PageEvents
  */
 export type Contact = "open" | "lost" | "refused";
 
+/** An event from the console, or a change of the connection to it. */
+type StreamEvent =
+  | { readonly name: string; readonly json: string }
+  | { readonly contact: Exclude<Contact, "refused">; readonly reason: string };
+
 const retryMs = 2_000;
 
 /**
@@ -94,26 +104,43 @@ const retryMs = 2_000;
  *
  * @param onContact Gets what the console said, too, if it refused.
  */
-export async function listen(
-  listeners: Listeners,
-  onContact: (contact: Contact, reason: string) => void,
+export function listen(listeners: Listeners, onContact: (contact: Contact, reason: string) => void): void {
+  shareStream<StreamEvent>(
+    // Each login has its own events.
+    JSON.stringify(buildLoginHeaders()),
+    (signal, emit) => readEvents(signal, emit, (reason) => onContact("refused", reason)),
+    (event) => {
+      if ("contact" in event) onContact(event.contact, event.reason);
+      else if (event.name in listeners) listeners[event.name as keyof PageEvents](JSON.parse(event.json));
+    },
+  );
+}
+
+/** Reads one stream after another, until the signal aborts or the console wants a login. */
+async function readEvents(
+  signal: AbortSignal,
+  emit: (event: StreamEvent) => void,
+  onLoginNeeded: (reason: string) => void,
 ): Promise<void> {
-  for (;;) {
+  while (!signal.aborted) {
+    let reason = "";
     try {
       // Use fetch, because an EventSource cannot send the login header.
-      const response = await send("/api/events");
-      if (response.status === 401) return onContact("refused", (await response.json()).problem);
+      const response = await send("/api/events", { signal });
       if (response.ok && response.body !== null) {
-        onContact("open", "");
+        emit({ contact: "open", reason });
         await readParts(response.body, "\n\n", (text) => {
-          const [, name, data] = /^event: (\w+)\ndata: (.*)$/.exec(text) ?? [];
-          if (name in listeners) listeners[name as keyof PageEvents](JSON.parse(data));
+          const [, name, json] = /^event: (\w+)\ndata: (.*)$/s.exec(text) ?? [];
+          if (name !== undefined) emit({ name, json });
         });
+      } else {
+        reason = (await response.json()).problem ?? "";
+        if (response.status === 401) return onLoginNeeded(reason);
       }
     } catch {
       // The stream has ended. The next attempt shows whether the console is still running.
     }
-    onContact("lost", "");
+    emit({ contact: "lost", reason });
     await new Promise((done) => setTimeout(done, retryMs));
   }
 }

@@ -7,6 +7,7 @@ import { describeQuorum, summarizeEnsemble } from "./ensemble_state.ts";
 import { toHref } from "./place.ts";
 import { escapeInvisible, formatDuration, formatTimeAgo } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
+import { readWhileVisible } from "./while_visible.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 const refreshMs = 10_000;
@@ -26,6 +27,8 @@ export function Greeting({ ensemble, isLocal }: {
   const waiting = (reply?.recipes ?? []).filter(({ kind, members }) =>
     kind !== "election" && members.some(({ state }) => state === "waits")
   );
+  const isComplete = reply?.limit === null;
+  const incomplete = reply?.limit && <p class="quiet">The list is incomplete: {reply.limit}.</p>;
   return (
     <section class="greeting" aria-label="At a glance">
       <div class="quorum">
@@ -35,14 +38,16 @@ export function Greeting({ ensemble, isLocal }: {
       <div>
         <h2>Changed in the last hour</h2>
         {problem !== null && <p class="quiet">{problem}</p>}
-        {reply !== null && changes.length === 0 && <p class="quiet">Nothing.</p>}
+        {incomplete}
+        {isComplete && changes.length === 0 && <p class="quiet">Nothing.</p>}
         <ul class="plain">
           {changes.slice(0, listed).map((each) => <Changed key={each.path} change={each} />)}
         </ul>
       </div>
       <div>
         <h2>Waiting for a lock</h2>
-        {reply !== null && waiting.length === 0 && <p class="quiet">Nobody.</p>}
+        {incomplete}
+        {isComplete && waiting.length === 0 && <p class="quiet">Nobody.</p>}
         <ul class="plain">
           {waiting.slice(0, listed).map((each) => <Waiting key={each.path} recipe={each} />)}
         </ul>
@@ -59,7 +64,8 @@ function useDeleted(isLocal: boolean): readonly RecentChange[] {
     if (!isLocal) return;
     const own = new AbortController();
     const timer = setTimeout(() => {
-      get<DeletedReply>("deleted", { path: "/" }, own.signal).then(({ znodes }) => {
+      const read = (signal: AbortSignal) => get<DeletedReply>("deleted", { path: "/" }, signal);
+      readWhileVisible(read, own.signal).then(({ znodes }) => {
         const recent = znodes.filter(({ atMs }) => Date.now() - atMs < hourMs);
         setDeleted(recent.map(({ path, atMs }) => ({ path, atMs, kind: "deleted" })));
       }, () => {});

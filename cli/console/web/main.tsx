@@ -27,7 +27,7 @@ function App() {
   const [session, setSession] = useState<ConnectionView | null>(null);
   const [ensemble, setEnsemble] = useState<EnsembleView>(nothingKnown);
   const [contact, setContact] = useState<Contact>("open");
-  /** Why the console wants a login. */
+  /** Why the console refused the event stream; empty if it did not. */
   const [reason, setReason] = useState("");
   const listening = useRef(() => {});
   /** Counts changes of the tree and of the selected znode. */
@@ -44,15 +44,13 @@ function App() {
     });
     let last: PageEvents["hello"] | null = null;
     let wasLost = false;
-    let wasRefused = false;
     const onContact = (next: Contact, why: string) => {
-      wasRefused ||= next === "refused";
       setContact(next);
       setReason(why);
     };
     const comeBack = () => setReturns((count) => count + 1);
     listening.current = () =>
-      void listen({
+      listen({
         async hello(next) {
           const before = last;
           last = next;
@@ -61,8 +59,8 @@ function App() {
             if (before.version !== next.version && !hasDrafts()) return location.reload();
             await renewToken().catch(() => {});
           }
-          if (before !== null || wasRefused) comeBack();
-          wasRefused = false;
+          // What the page read before this stream began may have changed since.
+          comeBack();
           setHello(next);
           // The title tells browser tabs apart.
           document.title = `Zoon console · ${formatEnsembleName(next)}`;
@@ -83,7 +81,7 @@ function App() {
   const wasInTree = useRef(false);
   wasInTree.current ||= place.view === "tree";
   const summary = summarizeEnsemble(ensemble);
-  const problem = findConnectionProblem(contact, session);
+  const problem = findConnectionProblem(contact, reason, session);
   return (
     <>
       <header>
@@ -170,10 +168,15 @@ function formatEnsembleName({ servers, chroot, isLocal }: PageEvents["hello"]): 
 }
 
 /** @returns What is wrong with the connections; null if nothing is. */
-function findConnectionProblem(contact: Contact, session: ConnectionView | null): string | null {
+function findConnectionProblem(
+  contact: Contact,
+  refusal: string,
+  session: ConnectionView | null,
+): string | null {
   if (contact === "refused") return null;
   if (contact === "lost") {
-    return "The console has stopped, or cannot be reached. This page will reconnect automatically.";
+    return (refusal || "The console has stopped, or cannot be reached.") +
+      " This page will reconnect automatically.";
   }
   if (session === null || session.state === "connected" || session.state === "closed") return null;
   if (session.state === "connectedReadOnly") return "The server has no quorum: what you see may be stale.";

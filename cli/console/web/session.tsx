@@ -31,7 +31,7 @@ export function Session({ id }: { readonly id: string }) {
 
 /** @returns Which client owns a session, and how long the session will live. */
 export function describeSession(
-  { client, server, timeoutMs, expiresInMs, ephemerals, problem }: SessionView,
+  { client, server, timeoutMs, expiresInMs, ephemerals, problem, note }: SessionView,
 ): string {
   const place = client === null ? problem ?? "" : `${client}, connected to ${server}`;
   const life = expiresInMs !== null
@@ -42,5 +42,6 @@ export function describeSession(
     ? `expires after ${formatDuration(timeoutMs)} of silence`
     : "";
   const owned = ephemerals > 0 ? `owns ${formatCount(ephemerals, "ephemeral znode")}` : "";
-  return [place, life, owned].filter((part) => part !== "").join("; ");
+  const known = [place, life, owned].filter((part) => part !== "").join("; ");
+  return note === null ? known : `${known}. ${note}`;
 }

@@ -1,10 +1,11 @@
 /** The tree as a virtual list: only visible lines are rendered, and others are fetched on demand. */
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { RowsReply, RowsRequest, TreeRow } from "../messages.ts";
-import { get, post } from "./api.ts";
+import { get, isUnanswered, post } from "./api.ts";
 import { goTo, parentOf, parsePlace } from "./place.ts";
 import { escapeInvisible, formatInteger } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
+import { readWhileVisible } from "./while_visible.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 
 const rowHeight = 25;
@@ -43,9 +44,11 @@ class Loader {
   #wanted: RowsRequest | null = null;
   #isBusy = false;
   readonly #show: (reply: RowsReply) => void;
+  readonly #showProblem: (message: string) => void;
 
-  constructor(show: (reply: RowsReply) => void) {
+  constructor(show: (reply: RowsReply) => void, showProblem: (message: string) => void) {
     this.#show = show;
+    this.#showProblem = showProblem;
   }
 
   /** If called several times during a request, only the last call is carried out. */
@@ -61,9 +64,10 @@ class Loader {
       const wanted = this.#wanted;
       this.#wanted = null;
       try {
-        this.#show(await post<RowsReply>("rows", wanted));
-      } catch {
-        // The banner reports lost connections. The next refresh tries again.
+        this.#show(await readWhileVisible((signal) => post<RowsReply>("rows", wanted, signal)));
+      } catch (error) {
+        // The banner reports a console that does not respond. The next refresh tries again.
+        if (!isUnanswered(error)) this.#showProblem((error as Error).message);
       }
     }
     this.#isBusy = false;
@@ -80,6 +84,7 @@ export function Tree({ selected, isShown, changes, marks }: {
 }) {
   const box = useRef<HTMLDivElement>(null);
   const [reply, setReply] = useState(nothing);
+  const [problem, setProblem] = useState<string | null>(null);
   const [, redraw] = useState(0);
   const latest = useRef(reply);
   /** Line to select as soon as it is loaded. */
@@ -92,13 +97,14 @@ export function Tree({ selected, isShown, changes, marks }: {
   loader.current ??= new Loader((next) => {
     latest.current = next;
     setReply(next);
+    setProblem(null);
     if (next.found !== null) showLine(next.found);
     const wanted = lineToSelect.current;
     const row = wanted === null ? undefined : next.rows[wanted - next.from];
     if (row === undefined) return;
     lineToSelect.current = null;
     goTo(row.path);
-  });
+  }, setProblem);
 
   const viewHeight = () => box.current?.clientHeight || 600;
   const visibleCount = () => Math.ceil(viewHeight() / rowHeight);
@@ -228,31 +234,34 @@ export function Tree({ selected, isShown, changes, marks }: {
   const shift = (box.current?.scrollTop ?? 0) - topLine() * rowHeight;
   const active = reply.rows.findIndex(({ path }) => path === selected);
   return (
-    <div
-      class="tree"
-      ref={box}
-      role="tree"
-      aria-label="Znodes"
-      tabIndex={0}
-      aria-activedescendant={active < 0 ? undefined : `line-${reply.from + active}`}
-      onScroll={onScroll}
-      onKeyDown={onKeyDown}
-    >
-      {reply === nothing && <Waiting />}
-      <div class="lines" style={{ height: `${heightOf(reply.total)}px` }}>
-        {reply.rows.map((row, i) => (
-          <Line
-            key={row.path}
-            row={row}
-            line={reply.from + i}
-            top={(reply.from + i) * rowHeight + (isScaled(reply) ? shift : 0)}
-            isSelected={row.path === selected}
-            marks={marks}
-            onToggle={toggle}
-          />
-        ))}
+    <>
+      {problem !== null && <p class="problem late" role="alert">{problem}</p>}
+      <div
+        class="tree"
+        ref={box}
+        role="tree"
+        aria-label="Znodes"
+        tabIndex={0}
+        aria-activedescendant={active < 0 ? undefined : `line-${reply.from + active}`}
+        onScroll={onScroll}
+        onKeyDown={onKeyDown}
+      >
+        {reply === nothing && problem === null && <Waiting />}
+        <div class="lines" style={{ height: `${heightOf(reply.total)}px` }}>
+          {reply.rows.map((row, i) => (
+            <Line
+              key={row.path}
+              row={row}
+              line={reply.from + i}
+              top={(reply.from + i) * rowHeight + (isScaled(reply) ? shift : 0)}
+              isSelected={row.path === selected}
+              marks={marks}
+              onToggle={toggle}
+            />
+          ))}
+        </div>
       </div>
-    </div>
+    </>
   );
 }
 

@@ -1,6 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { RecipesReply } from "../messages.ts";
 import { get } from "./api.ts";
+import { readWhileVisible } from "./while_visible.ts";
 
 /**
  * Looks through the tree for locks, services and recent changes, again and again while the page is visible.
@@ -17,12 +18,14 @@ export function useRecipes(
   useEffect(() => {
     const own = new AbortController();
     const read = async () => {
-      const startMs = performance.now();
+      let startMs = 0;
+      const scan = (signal: AbortSignal) => {
+        startMs = performance.now();
+        return get<RecipesReply>("recipes", { from: "/" }, signal);
+      };
       try {
-        if (document.visibilityState === "visible") {
-          setReply(await get<RecipesReply>("recipes", { from: "/" }, own.signal));
-          setProblem(null);
-        }
+        setReply(await readWhileVisible(scan, own.signal));
+        setProblem(null);
       } catch (error) {
         if (!own.signal.aborted) setProblem((error as Error).message);
       }

@@ -13,6 +13,7 @@ import { LongText } from "./long_text.tsx";
 import { toHref } from "./place.ts";
 import { escapeInvisible } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
+import { readWhileVisible } from "./while_visible.ts";
 import { ZnodeFacts } from "./znode_facts.tsx";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 
@@ -46,7 +47,10 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
     const own = new AbortController();
     (async () => {
       try {
-        const details = await get<ZnodeDetails>("znode", { path }, own.signal);
+        const details = await readWhileVisible(
+          (signal) => get<ZnodeDetails>("znode", { path }, signal),
+          own.signal,
+        );
         const bytes = decodeBase64(details.data ?? "");
         const data = await buildDataViews(bytes);
         if (own.signal.aborted) return;

@@ -61,9 +61,6 @@ function answerWords(socket: Socket, { admin }: RunningServer): void {
     const asked = new TextDecoder().decode(bytes).trim();
     const word = fourLetterWords.find((each) => each === asked);
     if (word === undefined) return void socket.destroy();
-    admin.status(
-      word === "mntr" ? word : undefined,
-      (view) => socket.end(answerFourLetter(word, view, settings)),
-    );
+    admin.status(word, (view) => socket.end(answerFourLetter(word, view, settings)));
   });
 }

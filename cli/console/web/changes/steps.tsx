@@ -3,6 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post } from "../api.ts";
 import { goTo } from "../place.ts";
+import { Waiting } from "../waiting.tsx";
 import type { ReadyChange } from "./change.ts";
 import { forgetDrafts, hasUnsavedInput } from "./drafts.ts";
 
@@ -23,6 +24,7 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
 }) {
   const hasFields = children !== undefined;
   const [isReview, setIsReview] = useState(!hasFields);
+  /** True while the write is in flight. It cannot be called back, so the form offers no way to cancel. */
   const [isBusy, setIsBusy] = useState(false);
   const [isLeaving, setIsLeaving] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
@@ -59,6 +61,7 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
     }
   };
   const onKeyDown = (event: KeyboardEvent) => {
+    if (isBusy) return;
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
       event.preventDefault();
       form.current?.requestSubmit();
@@ -95,10 +98,19 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
             <button type="submit" class="main" title="Ctrl+Enter" disabled={ready === null || isBusy}>
               {isReview ? ready?.verb ?? "…" : "Show what will happen"}
             </button>
-            {isReview && hasFields && <button type="button" onClick={() => setIsReview(false)}>Back</button>}
-            <button type="button" title="Esc" onClick={cancel}>Cancel</button>
+            {isReview && hasFields && (
+              <button
+                type="button"
+                disabled={isBusy}
+                onClick={() => setIsReview(false)}
+              >
+                Back
+              </button>
+            )}
+            <button type="button" title="Esc" disabled={isBusy} onClick={cancel}>Cancel</button>
           </p>
         )}
+      {isBusy && <Waiting />}
     </form>
   );
 }

@@ -43,7 +43,7 @@ export const seemsFrozen = "its process is frozen, or this is not its client por
 /** Start of the message for a timeout that is too short for a healthy server. */
 export const hadTooLittleTime = "gave no answer";
 
-/** Longest reply accepted, in bytes. No ZooKeeper server sends more. */
+/** Longest reply accepted, in bytes. Only a list of very many watches, ephemerals or clients is longer. */
 const answerBytesMax = 16 * 1024 * 1024;
 
 /**

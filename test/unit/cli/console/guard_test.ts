@@ -43,6 +43,12 @@ describe("the console answers", () => {
   });
 });
 
+test("the refusal of another origin names both headers", () => {
+  const headers = new Headers({ host: "127.0.0.1:8080", origin: "https://zk.example" });
+  expect(findRefusal({ method: "POST", headers }, settings)?.message)
+    .toContain('The Host header "127.0.0.1:8080" does not match the Origin header "https://zk.example"');
+});
+
 test("loopback is 127.0.0.0/8, ::1 and localhost", () => {
   expect(["127.0.0.1", "127.1.2.3", "::1", "localhost"].every(isLoopback)).toBe(true);
   expect(["0.0.0.0", "::", "10.0.0.1", "127.0.0.1.example"].some(isLoopback)).toBe(false);
