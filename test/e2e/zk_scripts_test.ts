@@ -179,6 +179,36 @@ test("if the pid file names the server's parent, stop ends the server, and sends
   expect(parent.out).not.toMatch(/^signal$/m);
 });
 
+// Only /proc tells whose pid file this is.
+test.skipIf(process.platform !== "linux")(
+  "with ZOOPIDFILE, stop ends the server of that file, and not another one that holds the relative dataDir",
+  async () => {
+    const { home, write, sh } = install("two pid files", {});
+    const startBelowShell = async (name: string) => {
+      write(`${name}/zoo.cfg`, "dataDir=data\nclientPort=0\nclientPortAddress=127.0.0.1\n");
+      write(`${name}/java.env`, `ZOOPIDFILE="${home}/${name}/zk.pid"\n`);
+      const script = '"$0" --config "$PWD" start-foreground; echo "ended with $?"';
+      const shell = startProcess(["sh", "-c", script, join(home, "bin/zkServer.sh")], {
+        cwd: join(home, name),
+      });
+      await shell.line(/^ready/);
+      return shell;
+    };
+    await using one = await startBelowShell("one");
+    await using two = await startBelowShell("two");
+    write("one/zk.pid", sh("head -n 1 one/data/.zoon.lock").out.split(" ")[0]);
+    write("two/zk.pid", `${two.pid}`);
+
+    sh("cd two && zkServer.sh --config ../one stop");
+    expect(["one", "two"].filter((name) => existsSync(join(home, name, "data/.zoon.lock")))).toEqual(["two"]);
+    await one.printed("ended with 0");
+
+    // This file names the server's parent.
+    sh("cd two && zkServer.sh --config . stop");
+    await two.printed("ended with 0");
+  },
+);
+
 test("the status of a member without a quorum says that it waits, and names no role", async () => {
   const members = [];
   for (const id of [1, 2, 3]) members.push(`server.${id}=127.0.0.1:${await freePort()}:${await freePort()}`);

@@ -148,15 +148,25 @@ function readPidFile(path: string): number | undefined {
 
 /**
  * The lock of the data comes first, since a pid file may name a process around the server: a shell, `su`, or
- * the command from npm.
+ * the command from npm. But with `ZOOPIDFILE` the lock may be another server's, as when a relative `dataDir`
+ * is read in that server's directory.
  *
  * @param pid The number in the pid file.
  * @returns The process of the server; undefined if it does not run.
  */
 function findServerPid(pid: number, zooCfg: string, pidFile: string): number | undefined {
   const dataDir = readDataDirLeniently(zooCfg);
-  if (dataDir !== undefined && isLockedHere(dataDir)) return findLockHolderPid(dataDir);
+  if (dataDir !== undefined && isLockedHere(dataDir)) {
+    const holder = findLockHolderPid(dataDir);
+    if (realPath(dirname(pidFile)) === realPath(dataDir) || descendsFrom(holder, pid)) return holder;
+  }
   return isServerRunning(pid, zooCfg, pidFile) ? pid : undefined;
+}
+
+/** False on a system without /proc. */
+function descendsFrom(pid: number | undefined, ancestor: number): boolean {
+  const parent = pid === undefined ? 0 : Number(readProcessStat(pid)[1]);
+  return parent > 0 && (parent === ancestor || descendsFrom(parent, ancestor));
 }
 
 /**
