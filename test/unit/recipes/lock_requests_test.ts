@@ -194,6 +194,28 @@ test("the write lock cannot be taken within a read lock; the read lock can be ta
   expect(await writing).toBe(true);
 });
 
+test("a write lock within a read lock within the write lock shares it, and only while that is held", async () => {
+  const session = await connectFake();
+  const { world } = session;
+  const { read, write } = new ReadWriteLock(session.client, "/lock", { reentrant: true });
+  const { promise: released, resolve: onReleased } = Promise.withResolvers<void>();
+  const outer = write.run(async (lock) => {
+    const innermost = await read.run(() => write.run(({ path }) => path));
+    const late = read.run(() => released.then(() => write.acquire()));
+    await world.settle();
+    return { innermost, isHeld: lock.held, late };
+  });
+  await world.settle();
+  const path = grant(session);
+  const { innermost, isHeld, late } = await outer;
+  expect([innermost, isHeld]).toEqual([path, true]);
+  onReleased();
+  await world.settle();
+  giveBack(session);
+  const next = grant(session);
+  expect(await late).toMatchObject({ path: next, held: true });
+});
+
 test("a grace that is too long for the session timeout is refused", async () => {
   const { client } = await connectFake();
   const error = await failure(new Mutex(client, "/lock", { graceMs: 2_000 }).acquire());
