@@ -19,6 +19,14 @@ interface Cell {
   readonly column: number;
 }
 
+/** What is on the screen. Both texts begin with the prompt. */
+interface Shown {
+  readonly prompt: string;
+  readonly text: string;
+  readonly beforeCursor: string;
+  readonly cursor: Cell;
+}
+
 const tabColumns = 8;
 const eraseDown = "\x1b[J";
 
@@ -26,8 +34,8 @@ export class LineDisplay {
   /** True if the terminal cannot move its cursor. The cursor must then be at the end of the line. */
   readonly isDumb: boolean;
   readonly #output: LineOutput;
-  /** What is on the screen; null if no prompt is. `text` begins with the prompt. */
-  #shown: { readonly prompt: string; readonly text: string; readonly cursor: Cell } | null = null;
+  /** Null if no prompt is on the screen. */
+  #shown: Shown | null = null;
 
   constructor(output: LineOutput, isDumb: boolean) {
     this.#output = output;
@@ -42,10 +50,9 @@ export class LineDisplay {
   draw(prompt: string, line: string, offset: number): void {
     const text = makeVisible(prompt + line);
     const end = this.#locateEnd(text);
-    const cursor = offset === line.length
-      ? end
-      : this.#locateEnd(makeVisible(prompt + line.slice(0, offset)));
-    if (this.#shown?.prompt !== prompt) this.remove();
+    const beforeCursor = offset === line.length ? text : makeVisible(prompt + line.slice(0, offset));
+    const cursor = offset === line.length ? end : this.#locateEnd(beforeCursor);
+    if (!this.#canUpdate(prompt, text)) this.remove();
     if (this.#shown?.text === text) {
       this.#output.write(formatMove(this.#shown.cursor, cursor));
     } else {
@@ -54,7 +61,7 @@ export class LineDisplay {
       const wrap = !this.isDumb && added !== "" && end.column === 0 ? " \r" : "";
       this.#output.write(added + wrap + formatMove(end, cursor));
     }
-    this.#shown = { prompt, text, cursor };
+    this.#shown = { prompt, text, beforeCursor, cursor };
   }
 
   /** Leaves the line on the screen, adds a mark to it, and begins a new row. */
@@ -69,13 +76,23 @@ export class LineDisplay {
   remove(): void {
     if (this.isDumb) return this.leave();
     if (this.#shown === null) return;
-    this.#output.write(`${formatMove(this.#shown.cursor, { row: 0, column: 0 })}\r${eraseDown}`);
+    const { beforeCursor, cursor } = this.#shown;
+    // After a resize, some terminals wrap the line anew. The lower count erases no earlier output in any.
+    const row = Math.min(cursor.row, this.#locateEnd(beforeCursor).row);
+    this.#output.write(`${formatMove({ row, column: 0 }, { row: 0, column: 0 })}\r${eraseDown}`);
     this.#shown = null;
   }
 
   clearScreen(): void {
     this.remove();
     if (!this.isDumb) this.#output.write(`\x1b[H${eraseDown}`);
+  }
+
+  /** @returns False if the whole line must be drawn again. */
+  #canUpdate(prompt: string, text: string): boolean {
+    if (this.#shown?.prompt !== prompt) return false;
+    // Terminals disagree on the width of emoji and others, so only in ASCII is it certain where to erase.
+    return this.isDumb || text.startsWith(this.#shown.text) || !/[^ -~]/.test(this.#shown.text);
   }
 
   /** Erases from the first character that differs from `text`. @returns The length of the text that stays. */
@@ -128,8 +145,10 @@ function makeVisible(text: string): string {
     .join("");
 }
 
+/** Counts the column from the left edge, so that a wrong width of a character does not add up. */
 function formatMove(from: Cell, to: Cell): string {
   const move = (steps: number, back: string, forward: string) =>
     steps === 0 ? "" : `\x1b[${Math.abs(steps)}${steps < 0 ? back : forward}`;
-  return move(to.row - from.row, "A", "B") + move(to.column - from.column, "D", "C");
+  const toColumn = to.column === from.column ? "" : `\r${move(to.column, "D", "C")}`;
+  return move(to.row - from.row, "A", "B") + toColumn;
 }
