@@ -758,6 +758,27 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await page.run.stop();
   });
 
+  test("a tab that was opened in the background gets its title, and works after a restart", async () => {
+    const first = await Console.start();
+    await using hidden = await Browser.open(chromium!, { width: 1000, height: 700 });
+    const visible = await hidden.openTab();
+    // The other tab takes over before the first stream of this one has delivered anything.
+    await hidden.send("Page.addScriptToEvaluateOnNewDocument", {
+      source: `const ownFetch = fetch;
+        window.fetch = (url, init) =>
+          url === "/api/events" && !window.held ? window.held = new Promise(() => {}) : ownFetch(url, init);`,
+    });
+    await hidden.goTo(first.url);
+    await hidden.until("window.held && document.hidden");
+    await visible.goTo(first.url);
+    await hidden.until(`document.title === "Zoon console · local ensemble"`);
+    await first.run.stop();
+    const second = await Console.start("--port", new URL(first.url).port);
+    await hidden.send("Page.bringToFront");
+    await hidden.until(`document.querySelector(".line") && !document.querySelector(".problem, .banner")`);
+    await second.run.stop();
+  });
+
   test("while no server answers, the reads of hidden tabs do not block the visible one", async () => {
     await zk.create("/late", "at last");
     using proxy = await startProxy(hosts.split(",")[0]);

@@ -5,7 +5,7 @@
  * tabs, no other request would be sent. So one tab reads the stream, and broadcasts its events to the others.
  *
  * - A tab takes over the stream when it is opened or shown. A new stream begins with the whole state, so the
- *   tab catches up, and hidden tabs can ignore the broadcast events.
+ *   tab catches up, even if the browser had frozen it.
  * - The console records its charts only while a stream is open. So the other tabs, hidden ones too, take over
  *   when the reading tab leaves or falls silent. If several do, the last one keeps the stream.
  *
@@ -82,7 +82,7 @@ export function shareStream<Event>(
     if (message.kind === "left") return void takeOver();
     if (reading !== null && !(message.kind === "reading" && message.sinceMs > reading.sinceMs)) return;
     followOtherTab();
-    if (message.kind === "event" && !document.hidden) onEvent(message.event);
+    if (message.kind === "event") onEvent(message.event);
   };
   document.addEventListener("visibilitychange", () => document.hidden || takeOver(), {
     signal: ended.signal,
