@@ -179,15 +179,20 @@ describe.each(variants.slice(0, process.platform === "linux" ? 2 : 1))("a server
   });
 });
 
-test("a server outlasts members that show unusual certificates when it dials them", async () => {
-  const others = await Promise.all(cases.map(showCertificate));
+test("a server refuses members with unusual certificates when it dials them, and says why", async () => {
+  // `test/unit/io/unusual_peers_test.ts` dials all cases. None of these names the member's host.
+  const shown = cases.filter(({ title }) =>
+    /^(?:no subject|a SPIFFE id|a UUID as an attribute):/.test(title)
+  );
+  const others = await Promise.all(shown.map(showCertificate));
   // Nobody leads, so no quorum port is dialled.
   const lines = await Promise.all(
-    others.map(async ({ port }, at) => [`server.${at + 2}`, `127.0.0.1:${await freePort()}:${port}`]),
+    others.map(async (port, at) => [`server.${at + 2}`, `127.0.0.1:${await freePort()}:${port}`]),
   );
   const own = `127.0.0.1:${await freePort()}:${await freePort()}`;
   const server = await startMember({ "server.1": own, ...Object.fromEntries(lines) }, { readyTimeoutMs: 0 });
-  await server.until("a second dial of each member", () => others.every(({ calls }) => calls >= 2));
+  const isRefused = (port: number) => new RegExp(`:${port}: .*certificate`).test(server.err);
+  await server.until("a refusal of each member", () => others.every(isRefused));
   expect(server.err).toContain("the certificate of URI:spiffe://test/pod, signed by CN=Trusted");
   await expectUnharmed(server);
 });

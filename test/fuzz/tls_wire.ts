@@ -109,12 +109,10 @@ export async function damageHandshake(
   client.destroy();
 }
 
-/** Listens until the end of the test, and shows a certificate to all who connect. */
-export async function showCertificate({ cert, key }: Identity): Promise<{ port: number; calls: number }> {
+/** Listens until the end of the test, and shows a certificate to all who connect. @returns The port. */
+export async function showCertificate({ cert, key }: Identity): Promise<number> {
   const server = createServer({ cert, key }, (socket) => socket.on("error", () => {}).resume());
   onCleanUp(() => void server.close());
   await once(server.listen(0, host), "listening");
-  const shown = { port: (server.address() as AddressInfo).port, calls: 0 };
-  server.on("connection", () => shown.calls++);
-  return shown;
+  return (server.address() as AddressInfo).port;
 }

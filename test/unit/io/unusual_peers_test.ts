@@ -75,7 +75,7 @@ const judgeShown = (port: keyof typeof ports, shown: RawCertificate) =>
   judgeCaller(port, (number) => askSecurely(number, shown, "hello"));
 
 async function judgeDialled(shown: RawCertificate): Promise<string> {
-  const { port } = await showCertificate(shown);
+  const port = await showCertificate(shown);
   const network = new BunNetwork({ dialTls: { identity, peers, failures: new FailedHandshakes() } });
   return await network.dial("127.0.0.1", port, 60_000, () => ignoringEvents).then((socket) => {
     socket.destroy();
