@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Socket } from "../../../src/base/network.ts";
+import { ListenError, type Socket } from "../../../src/base/network.ts";
 import {
   describeSocketError,
   dialUnixSocket,
@@ -74,10 +74,46 @@ describe.skipIf(process.platform === "win32")("a private socket", () => {
     expect(readdirSync(dirname(path))).toEqual(["workers"]);
   });
 
+  test("leaves a directory that has another owner, although a socket is there", () => {
+    const own = listen();
+    const { path, owner } = own.place;
+    onCleanUp(() => removePlace({ path, owner }));
+    Object.assign(own.place, { owner: owner + 1 });
+    expect(own.restore()).toBe(true);
+    expect(own.place.path).not.toBe(path);
+    expect(existsSync(dirname(path))).toBe(true);
+  });
+
+  test("needs only its directory until it listens", () => {
+    const own = new PrivateSocket("workers");
+    onCleanUp(() => own.close());
+    expect(own.restore()).toBe(false);
+    removePlace(own.place);
+    expect([own.restore(), existsSync(dirname(own.place.path))]).toEqual([true, true]);
+  });
+
+  test("stops each listener once, and leaves no directory if it cannot listen again", () => {
+    const own = new PrivateSocket("workers");
+    const [tried, stopped] = [[] as string[], [] as string[]];
+    // No file is made, so the socket always seems to be missing.
+    own.listen((path) => {
+      if (tried.push(path) === 2) throw new ListenError("EMFILE", "Too many open files");
+      return () => stopped.push(path);
+    });
+    expect(() => own.restore()).toThrow(ListenError);
+    expect([own.place.path, stopped]).toEqual([tried[0], []]);
+    own.restore();
+    own.close();
+    own.close();
+    expect(stopped).toEqual([tried[0], tried[2]]);
+    expect(tried.map((path) => existsSync(dirname(path)))).toEqual([false, false, false]);
+  });
+
   test("that cannot be made is a fault of the machine; any other exception is a bug", async () => {
     const { path } = listen().place;
     const error = await failure(Promise.try(() => mkdirSync(`${path}/below`)));
     expect(describeSocketError(error)).toContain("check that it can create files there");
+    expect(describeSocketError(new ListenError("EMFILE", "Too many open files"))).not.toContain("bug");
     expect(describeSocketError(new TypeError("unexpected"))).toStartWith("this is a bug in zoon: TypeError");
   });
 });

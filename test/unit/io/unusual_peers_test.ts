@@ -11,7 +11,7 @@ import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { FailedHandshakes } from "../../../src/io/tls/failed_handshakes.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
-import { judgeSafely } from "../../../src/io/tls/verdict.ts";
+import { judgeSafely, makeVerdict } from "../../../src/io/tls/verdict.ts";
 import { listCertificateCases, usualCertificate, writeStores } from "../../fuzz/certificate_cases.ts";
 import {
   askSecurely,
@@ -172,6 +172,11 @@ describe("an exception", () => {
     using _ = { [Symbol.dispose]: () => void Reflect.deleteProperty(identity, "options") };
     expect(await judgeShown("clients", usualCertificate)).toMatch(bug);
     expect(await judgeDialled(usualCertificate)).toMatch(bug);
+  });
+
+  test("while an accepted certificate is read is a bug, unless the certificate is to blame", () => {
+    const unreadable = new Proxy(usualCertificate.raw, { get: fail });
+    expect(judgeSafely(() => makeVerdict(unreadable, undefined)).problem).toMatch(bug);
   });
 
   test("is not caught if it is a failed assertion", async () => {
