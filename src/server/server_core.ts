@@ -243,7 +243,7 @@ export class ServerCore {
   startPeriodicTasks(recovered: Recovered, ownTasks: readonly PeriodicTask[] = []): void {
     const { config: { storage }, world: { clock }, database, hub, tree } = this;
     const tasks = makeServerTasks({ config: this.config, clock, hub, tree, database });
-    database.snapshots.takeAfterReplay(recovered.txnsReplayed, storage.snapshotEveryTxns);
+    database.snapshots.takeAfterReplay(recovered, storage.snapshotEveryTxns);
     this.#periodicTasks = new PeriodicTasks(this.pauses, [
       ...tasks,
       ...this.sickness.tasks(),

@@ -15,7 +15,7 @@ import { type EpochName, raiseEpochs } from "./recovery/epoch_files.ts";
 import { NoDatabaseError, RecoveryError } from "./errors.ts";
 import { computeFingerprint } from "./recovery/history_file.ts";
 import { inspect, readSmallFiles, summarizeData } from "./recovery/inspect.ts";
-import type { Compression } from "./file_names.ts";
+import { type Compression, listByZxid } from "./file_names.ts";
 import { openHistory } from "./log/log_history.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
@@ -23,7 +23,7 @@ import { fsyncDataDirectory, prepareDataDirectory, removeInitializeFiles } from 
 import { ServerLog, type ServerLogEffects, type ServerLogOptions } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
-import { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
+import { type Replay, SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
@@ -37,12 +37,11 @@ export type DatabaseEffects =
   & Partial<Pick<ServerLogEffects, "onStepEnd">>;
 
 /** What {@link Database.load} found. */
-export interface Recovered {
+export interface Recovered extends Replay {
   /** Zxid of the loaded snapshot; null if there is none. */
   readonly snapshotZxid: Zxid | null;
   /** Newest zxid in the tree; {@link untrustedZxid} for a member without usable data, whose tree is empty. */
   readonly lastZxid: Zxid;
-  readonly txnsReplayed: number;
   readonly snapshotMs: number;
   readonly replayMs: number;
 }
@@ -336,7 +335,15 @@ export class Database {
     }
     for (const first of firstTxns) this.#history.onEpoch(...first);
     const times = { snapshotMs: loadedMs - startMs, replayMs: clock.monotonicMs() - loadedMs };
-    return { snapshotZxid: snapshot?.zxid ?? null, lastZxid: verdict.zxid, txnsReplayed, ...times };
+    const snapshotZxid = snapshot?.zxid ?? null;
+    const newLogs = listByZxid(disk, dirs.logs, "log").filter(({ zxid }) => zxid > (snapshotZxid ?? 0));
+    return {
+      snapshotZxid,
+      lastZxid: verdict.zxid,
+      txnsReplayed,
+      logsSinceSnapshot: newLogs.length,
+      ...times,
+    };
   }
 
   /** The newest txn that survives a power cut; 0 without fsyncs. */
@@ -603,6 +610,7 @@ const noData: Recovered = {
   snapshotZxid: null,
   lastZxid: untrustedZxid,
   txnsReplayed: 0,
+  logsSinceSnapshot: 0,
   snapshotMs: 0,
   replayMs: 0,
 };

@@ -36,6 +36,19 @@ export interface LastSnapshot {
   readonly timeMs: number;
 }
 
+/** What a start has read in addition to its snapshot. */
+export interface Replay {
+  readonly txnsReplayed: number;
+  /** Number of logs that begin after the snapshot. */
+  readonly logsSinceSnapshot: number;
+}
+
+/**
+ * A start takes a snapshot if this many logs have begun since the last. Common purge scripts keep the newest
+ * ten logs, and the log in which the snapshot's zxid lies is needed, too.
+ */
+const logsPerSnapshot = 8;
+
 /** Takes snapshots in the background, one at a time, and purges old files. */
 export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions & ReceivedSnapshotOptions;
@@ -130,12 +143,14 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Begins a snapshot if the server replayed many txns at its start. Txns since the last snapshot are counted
-   * only from the start on. So without this, a server that restarts often would replay more and more of them.
-   * (Apache writes a snapshot at every start.)
+   * Begins a snapshot if the server replayed many txns or many logs at its start. Txns since the last
+   * snapshot are counted only from the start on, and each start begins a log. So without this, a server that
+   * restarts often would need more and more of both.
+   *
+   * Apache writes a snapshot at every start. Then a purge would leave only the history of three starts.
    */
-  takeAfterReplay(txnsReplayed: number, snapCount: number): void {
-    if (txnsReplayed >= snapCount / 2) this.take();
+  takeAfterReplay({ txnsReplayed, logsSinceSnapshot }: Replay, snapCount: number): void {
+    if (txnsReplayed >= snapCount / 2 || logsSinceSnapshot >= logsPerSnapshot) this.take();
   }
 
   /** Aborts any snapshot that is being written or sent, and any running purge. */

@@ -3,6 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { type ServerEnvironment, startServer } from "../../../src/server/server.ts";
+import { logName, snapshotName } from "../../../src/storage/file_names.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { expectFailure } from "../../kit/failure.ts";
 import { viewOf } from "../../kit/status.ts";
@@ -68,6 +69,21 @@ describe("a server that starts", () => {
     const again = await start(many, ["snapCount=20"]);
     expect(viewOf(again).lastZxid).toBe(10);
     expect(many.laterCount).toBe(0);
+  });
+
+  test("takes a snapshot if eight logs have begun since the last, so that the newest ten logs suffice", async () => {
+    const disk = await usedDisk(1);
+    const snapshotsAt: number[] = [];
+    for (let zxid = 1; zxid <= 20; zxid++) {
+      disk.put(`/data/version-2/${logName(zxid)}`, join(logHeader, record(entryFor(zxid))));
+      if (zxid > 10) disk.remove(`/data/version-2/${logName(zxid - 10)}`);
+      const server = await start(disk);
+      expect(viewOf(server).lastZxid).toBe(zxid);
+      disk.settle();
+      if (namesIn(disk).includes(snapshotName(zxid))) snapshotsAt.push(zxid);
+      await stopOn(disk, server);
+    }
+    expect(snapshotsAt).toEqual([8, 16]);
   });
 
   test("and stops while it writes a snapshot leaves no part of it", async () => {
