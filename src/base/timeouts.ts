@@ -52,6 +52,8 @@ export const timeouts = {
     bootstrapMs: 5000,
     /** An ineligible server becomes a candidate after this time, even if the others could elect a leader. */
     ineligibleMs: 5000,
+    /** A follower that cannot reach its leader may take this much longer than `initLimit` to give up. */
+    lateFollowerMs: 1000,
     /** Interval at which a leader sends its vote to voters that do not follow it. */
     announceMs: 2000,
     /**

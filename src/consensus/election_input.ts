@@ -46,6 +46,8 @@ export interface ElectionInput extends Self {
   readonly startEndsMs: number;
   /** When this server started, or stopped serving. */
   readonly idleSinceMs: number;
+  /** The duration of `initLimit`. */
+  readonly initLimitMs: number;
 }
 
 /** The latest vote of a member, and when it arrived. */

@@ -232,17 +232,29 @@ function applyCandidacyWait(
     ? areAllNew(input, ballots)
     : hasQuorum(membership, [membership.self, ...votes.keys()]);
   if (!couldWin) return unchanged;
-  // Apache followers retry a blocked port for the whole initLimit. Only then can a new leader be elected.
-  const isFollowed = votes.values().some(({ state, leader }) =>
-    state === "FOLLOWING" && leader === membership.self
-  );
-  if (ineligibleReason === "unreachable" && isFollowed) return { ...unchanged, waitsSinceMs: Infinity };
+  const followedUntilMs = ineligibleReason === "unreachable" ? computeFollowedUntilMs(input, votes) : 0;
+  if (nowMs < followedUntilMs) return { candidacy, waitsSinceMs: Infinity, candidateAtMs: followedUntilMs };
   const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
   const readyMs = isEmpty ? computeBootstrapTimeMs(input, ballots, waitsSinceMs) : 0;
   const candidateAtMs = Math.max(readyMs, waitsSinceMs) + computeIneligibleWaitMs(input, votes, ballots);
   return nowMs < candidateAtMs
     ? { candidacy, waitsSinceMs, candidateAtMs }
     : { ...unchanged, candidacy: next, waitsSinceMs };
+}
+
+/**
+ * Rule 8: Apache's followers retry a blocked port for the whole `initLimit`, and only then can the others
+ * elect a leader. A follower that takes longer is stuck.
+ *
+ * @returns By when all voters that still follow this server should have given up; 0 if none follows it.
+ */
+function computeFollowedUntilMs(input: ElectionInput, votes: Votes): number {
+  const { membership, heard, idleSinceMs, initLimitMs } = input;
+  const followers = [...votes].filter(([, { state, leader }]) =>
+    state === "FOLLOWING" && leader === membership.self
+  );
+  const sinceMs = followers.map(([voter]) => Math.max(heard.get(voter)!.changedMs, idleSinceMs));
+  return Math.max(0, ...sinceMs.map((ms) => ms + initLimitMs + timeouts.election.lateFollowerMs));
 }
 
 /** Rule 4: true if this server and the voters that are present are all empty, and form a quorum. */
@@ -419,20 +431,20 @@ function chooseVote(
   // Rule 3a: vote at once if the candidate has every txn that this server may have acknowledged.
   if (had.isExact && compare(best, had) >= 0 && !data.isDeclaredNew) return { vote: best, fromMs: 0 };
 
-  // A voter in another round will vote in this one too, and may know a better candidate.
-  if (ballots.cast.values().some((vote) => !abstains(vote) && vote.electionEpoch !== best.electionEpoch)) {
-    return null;
-  }
+  // A voter in another round may know a better candidate, like an absent one.
+  const inOtherRounds = [...ballots.cast]
+    .filter(([, vote]) => !abstains(vote) && vote.electionEpoch !== best.electionEpoch).map(([id]) => id);
   const abstaining = [...ballots.cast].filter(([, vote]) => abstains(vote));
   const others = abstaining.map(([id, vote]) => ({ id, ...summarizePastData(vote) }));
   const mayHaveHadMore = new Set([
     membership.self,
     ...ballots.absent,
+    ...inOtherRounds,
     ...others.filter((other) => !other.isExact || compare(other, best) > 0).map(({ id }) => id),
   ]);
   // Rules 3b and 3c: vote if no quorum can have had newer data, or if no better data can be expected.
   const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));
-  const isAllThereIs = !waitsForAbsentVoters(input, ballots) &&
+  const isAllThereIs = !waitsForAbsentVoters(input, ballots) && inOtherRounds.length === 0 &&
     [had, ...others].every((each) => compare(best, each) >= 0);
   return isSafe || isAllThereIs ? { vote: best, fromMs: ballots.certainFromMs } : null;
 }

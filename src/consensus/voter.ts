@@ -29,6 +29,8 @@ export interface VoterHost extends ElectionEffects {
 export interface VoterTimes extends ElectionTimes {
   /** How long a server waits for all voters after its start. */
   readonly startWaitMs: number;
+  /** The duration of `initLimit`. */
+  readonly initLimitMs: number;
 }
 
 /**
@@ -42,7 +44,7 @@ export class Voter {
   readonly #host: VoterHost;
   readonly #election: Election;
   readonly #received = new ReceivedVotes();
-  readonly #startWaitMs: number;
+  readonly #times: VoterTimes;
   #membership: ElectionMembership;
   /** "between": the role has ended or is about to, and {@link look} follows. Votes are kept until then. */
   #phase: "between" | "looking" | "settled" = "between";
@@ -58,7 +60,7 @@ export class Voter {
   constructor(membership: ElectionMembership, times: VoterTimes, host: VoterHost) {
     this.#host = host;
     this.#membership = membership;
-    this.#startWaitMs = times.startWaitMs;
+    this.#times = times;
     this.#election = new Election(membership, times, {
       ...host,
       send: (to, vote) => host.send(to, { ...vote, sender: this.#own?.sender, data: host.self().data }),
@@ -78,9 +80,9 @@ export class Voter {
         if (isNewer) this.#received.markOutdated(from);
         return isNewer;
       },
-      leaderLeft: () => {
+      leaderLeft: (cause) => {
         this.#phase = "between";
-        host.leaderLeft();
+        host.leaderLeft(cause);
       },
     });
   }
@@ -125,7 +127,7 @@ export class Voter {
   /** Begins to search for a leader. */
   look(nowMs: number): void {
     this.leave(nowMs);
-    this.#startEndsMs = Math.min(this.#startEndsMs, nowMs + this.#startWaitMs);
+    this.#startEndsMs = Math.min(this.#startEndsMs, nowMs + this.#times.startWaitMs);
     if (!this.#election.isRoundUnfinished) this.#progress = noProgress;
     this.#phase = "looking";
     this.#beginElection(this.eligibility(nowMs), nowMs);
@@ -280,6 +282,7 @@ export class Voter {
       nowMs,
       startEndsMs: this.#startEndsMs,
       idleSinceMs: this.#idleSinceMs,
+      initLimitMs: this.#times.initLimitMs,
     };
   }
 }

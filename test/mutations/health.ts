@@ -70,10 +70,23 @@ export const health: readonly Mutation[] = [
   {
     bug: "an unreachable server runs again while a voter still tries its port",
     file: "src/consensus/eligibility.ts",
-    from: " && isFollowed",
-    to: " && false",
-    // Only Apache's followers stay that long: `bench:sick --only blocked-winner` shows it.
-    noticedBy: ["test/unit/consensus/eligibility_test.ts"],
+    from: "nowMs < followedUntilMs",
+    to: "false",
+    noticedBy: ["follower-gives-up-late"],
+  },
+  {
+    bug: "an unreachable server waits for ever for a voter that is stuck following it",
+    file: "src/consensus/eligibility.ts",
+    from: "ms + initLimitMs +",
+    to: "ms + Infinity +",
+    noticedBy: ["stuck-follower"],
+  },
+  {
+    bug: "followers send each other back to a leader that is stuck",
+    file: "src/server/member/member_election.ts",
+    from: "this.#host.isLeaderOverdue &&",
+    to: "false &&",
+    noticedBy: ["stuck-leader"],
   },
   {
     bug: "an unreachable server runs against sick ones",

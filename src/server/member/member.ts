@@ -287,6 +287,11 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     return this.isServing && this.leader?.hasQuorumTimedOut === true;
   }
 
+  get isLeaderOverdue(): boolean {
+    return this.learner?.phaseName === "discovery" &&
+      this.#lifecycle.isJoinOverdue(this.core.world.clock.monotonicMs());
+  }
+
   isFollowing(voter: ServerId): boolean {
     return this.leader?.isSynced(voter) === true;
   }

@@ -30,6 +30,8 @@ export interface MemberElectionHost {
   readonly wantsSnapshot: boolean;
   /** True if this server leads, and has not heard from a quorum for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
+  /** True if this server's last attempt to join timed out, and the present leader does not answer either. */
+  readonly isLeaderOverdue: boolean;
   /** A leader was elected, which may be this server. */
   onElected(leader: ServerId): void;
   /** {@link MemberElection.deadlineMs} may have changed. */
@@ -83,7 +85,7 @@ export class MemberElection {
     const startWaitMs = Math.min(timeouts.election.startWaitMs, 2 * ensemble.tickMs);
     this.#voter = new Voter(
       members.toElectionMembership(),
-      { ...ensemble, startWaitMs },
+      { ...ensemble, startWaitMs, initLimitMs: ensemble.initLimitTicks * ensemble.tickMs },
       this.#makeVoterHost(),
     );
     this.port = new ElectionPort(portHost, {
@@ -318,7 +320,14 @@ export class MemberElection {
         return isNewer;
       },
       peerLooking: (from, vote) => this.#host.onPeerLooking(from, vote),
-      leaderLeft: () => this.#host.scheduleEnd("the elected leader has joined another election"),
+      // A leader that runs Zoon stops saying that it leads when no quorum reaches it.
+      isLeaderOverdue: () => this.#host.isLeaderOverdue && !this.runsZoon(this.leader),
+      leaderLeft: (cause) =>
+        this.#host.scheduleEnd(
+          cause === "moved on"
+            ? "the elected leader has joined another election"
+            : "the elected leader does not answer, and another voter is looking for a leader",
+        ),
     };
   }
 }

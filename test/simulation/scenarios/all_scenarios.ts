@@ -69,6 +69,7 @@ import { oneHolder } from "./one_holder.ts";
 import { sickServers } from "./sick_servers.ts";
 import { silentLeaders } from "./silent_leaders.ts";
 import { stalledDisk } from "./stalled_disk.ts";
+import { stuckVoters } from "./stuck_voters.ts";
 import { syncAtADeposedLeader } from "./sync_at_a_deposed_leader.ts";
 import { unnoticedElections } from "./unnoticed_elections.ts";
 import {
@@ -184,5 +185,6 @@ export const scenarios: readonly Scenario[] = [
   ...inheritedWrites,
   powerCutDuringASnap,
   ...unfitWinners,
+  ...stuckVoters,
   explainedElections,
 ];

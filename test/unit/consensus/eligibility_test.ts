@@ -52,12 +52,14 @@ const earlierRelease = (letter: string) =>
     fingerprints: [{ epoch: 1, fingerprint: letter.charCodeAt(0) }],
   });
 const twoMinutesLater = { nowMs: 120_000 };
+const aDayLater = { nowMs: 86_400_000 };
 const sick = { ineligibleReason: "sick" } as const;
 const unreachable = { ineligibleReason: "unreachable" } as const;
 /** Its last txn is not known to be committed. */
 const ahead = dataOf("1a6", { committed: zxidOf("1.5") });
 const ineligible = (from: number) =>
   looking(from, whole, { zxid: -1, sender: { acknowledgedMax: whole.zxid, isNew: false } });
+const followed = [looking(2, whole), looking(3, whole, { state: "FOLLOWING", leader: 1 })];
 const leads = { state: "LEADING" } as const;
 
 /** The answer has: the candidacy; whom it refuses, or votesFor; the cause and the steps of the advice. */
@@ -98,6 +100,7 @@ const table: Row[] = [
   ["an empty server beside two whole ones", empty, beside(whole, whole), "lacks data; votes for 3; election", { nowMs: 200 }],
   ["the same before their votes are certain", empty, beside(whole, whole), "lacks data; until 200; election", { nowMs: 199 }],
   ["the same while one is in an earlier round", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole)], "lacks data; election", { nowMs: 200 }],
+  ["the same among four, where that voter could be absent", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole, { electionEpoch: 2 }), looking(4, whole)], "lacks data; votes for 3; election", { nowMs: 200, voters: [1, 2, 3, 4] }],
   ["a voter takes itself for an observer, and hides its data", empty, [looking(2, empty), looking(3, whole, { leader: longMin, zxid: longMin, peerEpoch: longMin })], "lacks data; election", { nowMs: 200 }],
   ["an empty server beside a damaged one", empty, beside(damaged("1a5")), "lacks data; missing servers: start 3, else repair 2"],
   ["a damaged server that knows its end", damaged("1a5"), beside(whole), "lacks data; votes for 2; missing servers: start 3, else initialize 1", { acknowledgedMax: zxidOf("1.5") }],
@@ -159,7 +162,11 @@ const table: Row[] = [
   // Rule 8.
   ["it cannot lead, and is alone", whole, [], "ineligible; missing servers: start 2,3, else recover quorum 1", sick],
   ["the others have its txns", whole, beside(whole, whole), "ineligible; votes for 3; until 6000; election", sick],
-  ["a voter still tries to reach it", ahead, [looking(2, whole), looking(3, whole, { state: "FOLLOWING", leader: 1 })], "ineligible; election", { ...unreachable, nowMs: 9000, waitsSinceMs: 0 }],
+  ["a voter still tries to reach it", ahead, followed, "ineligible; until 21000; election", { ...unreachable, nowMs: 9000, waitsSinceMs: 0 }],
+  ["that voter said so before it stepped down", ahead, followed, "ineligible; until 51000; missing servers: start 2,3, else recover quorum 1", { ...unreachable, nowMs: 30_000, idleSinceMs: 30_000 }],
+  ["that voter is stuck", ahead, followed, "ineligible; until 26000; election", { ...unreachable, nowMs: 21_000 }],
+  ["it has waited for a stuck voter", ahead, followed, "last resort; election", { ...unreachable, nowMs: 26_000, waitsSinceMs: 21_000 }],
+  ["it is only sick, and a voter still follows it", ahead, followed, "ineligible; until 6000; election", sick],
   ["one other has them", whole, beside(whole), "ineligible; votes for 2; until 6000; missing servers: start 3", unreachable],
   ["the others have less, and are a quorum", ahead, beside(whole, whole), "ineligible; until 6000; election", sick],
   ["they have elected nobody in 5 s", ahead, beside(whole, whole), "last resort; election", { ...sick, nowMs: 5000, waitsSinceMs: 0 }],
@@ -177,6 +184,14 @@ const table: Row[] = [
   ["it has recovered", whole, beside(whole, whole), "candidate; election", { candidacy: "ineligible" }],
   ["it leaves a new ensemble to the others", empty, beside(empty, empty), "lacks data; until 6000; new ensemble", unreachable],
   ["an empty server beside one that is ineligible with more", empty, [ineligible(2), looking(3, dataOf("1a4", { committed: 0 }))], "lacks data; election", { nowMs: 200 }],
+
+  // Waits that protect committed txns have no limit, also if the awaited voter is stuck.
+  ["a forgotten epoch beside a stuck follower", dataOf("1a5", { isAcceptedKnown: false }), followed, "candidate; awaits all; election", aDayLater],
+  ["an empty server beside a stuck follower", empty, followed, "lacks data; election", aDayLater],
+  ["an empty server beside a voter that is stuck in an earlier round", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole)], "lacks data; election", aDayLater],
+  ["two empty servers beside a stuck follower", empty, [looking(2, empty), followed[1]], "lacks data; election", aDayLater],
+  ["a stuck follower has committed txns that it lacks", setBack, [looking(2, setBack), followed[1]], "forfeits; refuses 2; election", aDayLater],
+  ["a stuck leader has another history", whole, [leading(2, other)], "diverged; refuses 2; other history: move away 1", aDayLater],
 
   // Nobody is told to give up data too soon.
   ["an empty server beside a quorum that needs no help", empty, beside(whole, whole).concat(looking(4, whole)), "lacks data; votes for 4; missing servers: start 5", { voters: [1, 2, 3, 4, 5] }],
@@ -213,7 +228,7 @@ test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, eve
     acknowledgedMax: null,
     ineligibleReason: null,
   };
-  const times = { nowMs: 1000, startEndsMs: 0, idleSinceMs: 0 };
+  const times = { nowMs: 1000, startEndsMs: 0, idleSinceMs: 0, initLimitMs: 20_000 };
   const eligibility = decideEligibility(
     { ...self, membership, state, heard, elsewhere, ...times, ...changes },
     { ...noProgress, ...changes },

@@ -12,6 +12,7 @@ import { runNow } from "../../../src/storage/disk_work.ts";
 const host: MemberElectionHost = {
   wantsSnapshot: false,
   hasQuorumTimedOut: false,
+  isLeaderOverdue: false,
   onElected: () => {},
   onElectionStep: () => {},
   onPeerLooking: () => {},
