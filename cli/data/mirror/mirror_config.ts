@@ -24,6 +24,7 @@ const settings: Readonly<Record<string, string>> = {
   initLimit: "60",
   syncLimit: "10",
   standaloneEnabled: "false",
+  "multiAddress.enabled": "true",
   "readonlymode.enabled": "true",
   "4lw.commands.whitelist": "*",
 };
@@ -57,7 +58,11 @@ export function buildMirrorConfig({ directory, membership, file, client }: Mirro
       override: true,
     });
     // A mirror does not need the members' client ports.
-    const servers = members.servers.map((server) => ({ ...server, client: undefined }));
+    const servers = members.servers.map((server) => ({
+      ...server,
+      client: undefined,
+      secureClient: undefined,
+    }));
     const { config } = loadServerConfig({
       file: undefined,
       overrides: [

@@ -36,6 +36,13 @@ test("servers that it lists win over those that the source tells, and stay", () 
   expect(ensemble?.reconfigEnabled).toBe(false);
 });
 
+test.each([";;2281", ";2181;2281", "|zk1b:2888:3888"])("a member's line may end with %s", (end) => {
+  const line = `server.1=zk1:2888:3888${end}`;
+  const membership = parseMembershipText(line);
+  expect(configWith([], membership).ensemble?.membership).toEqual(membership);
+  expect(configWith([line]).ensemble?.membership).toEqual(membership);
+});
+
 test("without any list of servers the message names the flag", () => {
   expect(() => configWith([])).toThrow(/Use --config/);
 });
