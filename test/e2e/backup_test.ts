@@ -2,12 +2,14 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import {
+  chownSync,
   copyFileSync,
   existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   watch,
   writeFileSync,
 } from "node:fs";
@@ -16,7 +18,7 @@ import { connect, Perms, type ZooKeeper } from "../../mod.ts";
 import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon, startZoon } from "../kit/zoon.ts";
 
@@ -203,3 +205,26 @@ test("a subtree comes back as it was, with the znodes above it, and ephemerals a
   expect(await zoon("restore", file, "--path", "/app", "--to", "/copy", ...at)).toMatchObject({ code: 0 });
   expect((await zk.getData("/copy/config/port")).text).toBe("8080");
 });
+
+test.skipIf(process.getuid?.() !== 0)(
+  "what root creates for a server belongs to the owner of dataDir",
+  async () => {
+    const [source, backup] = [await startServer(), makeTempPath()];
+    await runZoon(["backup", "save", source.dataDir, backup], { mustSucceed: true });
+    await source.stop();
+    const nobody = 65534;
+    for (const hasDataDir of [true, false]) {
+      const [home, disk, zooCfg] = [makeTempDir(), makeTempDir(), makeTempPath("zoo.cfg")];
+      chownSync(home, nobody, nobody);
+      writeFileSync(
+        zooCfg,
+        `dataDir=${home}${hasDataDir ? "" : "/data"}\ndataLogDir=${disk}/zk/log\nclientPort=0\n`,
+      );
+      await runZoon(["backup", "restore", backup, zooCfg], { mustSucceed: true });
+      const owners = [home, disk].flatMap((top) =>
+        readdirSync(top, { recursive: true, encoding: "utf8" }).map((name) => statSync(join(top, name)).uid)
+      );
+      expect([new Set(owners), statSync(disk).uid]).toEqual([new Set([nobody]), 0]);
+    }
+  },
+);

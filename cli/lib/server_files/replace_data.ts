@@ -1,4 +1,4 @@
-import { chownSync, readdirSync, statSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
@@ -13,9 +13,9 @@ import {
   replaceData,
 } from "../../../src/storage/recovery/restore.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { chownToDataDirOwner, makeDirectoryForServer } from "./data_owner.ts";
 import type { ServerStorage } from "./server_storage.ts";
 import { explainStorageError } from "./storage_failure.ts";
-import { statIfIntact } from "../kit/files/stat_if_intact.ts";
 
 /** A server whose data is replaced. */
 export interface Target extends ServerStorage {
@@ -81,27 +81,16 @@ export function formatDiscardedTxns(txns: GivenUp | undefined): string[] {
 /** @returns The directories that the old data was moved to. */
 function restoreTo({ config, dirs, old }: Target, tree: DataTree, history: History, aside: string): string[] {
   const { dataDir, dataLogDir } = config.storage;
-  for (const directory of [dataDir, dataLogDir]) nodeDisk.makeDirectory(directory);
+  for (const directory of [dataDir, dataLogDir]) makeDirectoryForServer(dataDir, directory);
   const lock = lockDataDirs(nodeDisk, [dataDir, dataLogDir], processIdentity);
   try {
     const moved = replaceData(nodeDisk, { dirs, tree, history, old, aside });
-    chownToDataDirOwner(dataDir, [dirs.snapshots, ...moved]);
+    for (const directory of [dirs.snapshots, ...moved]) {
+      const files = readdirSync(directory).map((name) => join(directory, name));
+      chownToDataDirOwner(dataDir, [directory, ...files]);
+    }
     return moved;
   } finally {
     lock.release();
-  }
-}
-
-/**
- * Gives restored files to the owner of `dataDir`, since root may restore for a server that runs as another
- * user.
- */
-function chownToDataDirOwner(dataDir: string, directories: readonly string[]): void {
-  const { uid, gid } = statSync(dataDir);
-  if (process.getuid?.() !== 0 || uid === 0) return;
-  for (const directory of directories) {
-    for (const path of [directory, ...readdirSync(directory).map((name) => join(directory, name))]) {
-      if (statIfIntact(path) !== undefined) chownSync(path, uid, gid);
-    }
   }
 }

@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { failure } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { writeOut } from "../../lib/kit/output.ts";
+import { chownToDataDirOwner, makeDirectoryForServer } from "../../lib/server_files/data_owner.ts";
 import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { findStorage } from "../../lib/server_files/server_storage.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
@@ -44,11 +45,12 @@ export function initialize({ configfile: zooCfg = resolveConfigPath(), myid, for
   try {
     for (const directory of directories) {
       rmSync(join(directory, "version-2"), { recursive: true, force: true });
-      mkdirSync(join(directory, "version-2"), { recursive: true });
+      makeDirectoryForServer(dataDir, join(directory, "version-2"));
     }
     if (myid !== undefined) writeFileSync(join(dataDir, "myid"), `${myid}\n`);
     else rmSync(join(dataDir, "myid"), { force: true });
     writeFileSync(join(dataDir, "initialize"), "");
+    chownToDataDirOwner(dataDir, [join(dataDir, "myid"), join(dataDir, "initialize")]);
   } catch (error) {
     throw failure(`cannot write ${(error as NodeJS.ErrnoException).path}: ${describeFileError(error)}`);
   }

@@ -1,0 +1,28 @@
+/** Root may prepare the data of a server that runs as another user. That user must own the result. */
+import { chownSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { statIfIntact } from "../kit/files/stat_if_intact.ts";
+import { findExistingAncestor } from "./emptied_directory.ts";
+
+/** If root runs this process, gives paths to the owner of `dataDir`. */
+export function chownToDataDirOwner(dataDir: string, paths: readonly string[]): void {
+  const { uid, gid } = statSync(dataDir);
+  if (process.getuid?.() !== 0 || uid === 0) return;
+  for (const path of paths) if (statIfIntact(path) !== undefined) chownSync(path, uid, gid);
+}
+
+/**
+ * Creates a directory and its missing parents for the owner of `dataDir`. While `dataDir` does not exist,
+ * the owner of the directory above it counts.
+ *
+ * @throws {DiskError}
+ */
+export function makeDirectoryForServer(dataDir: string, directory: string): void {
+  const owned = findExistingAncestor(dataDir);
+  const existing = findExistingAncestor(directory);
+  const missing: string[] = [];
+  for (let path = resolve(directory); path !== existing; path = dirname(path)) missing.push(path);
+  nodeDisk.makeDirectory(directory);
+  chownToDataDirOwner(owned, missing);
+}
