@@ -82,7 +82,12 @@ function paint(hasColor: boolean, color: string, text: string): string {
 }
 
 function formatLogEvent(hasColor: boolean, message: string, fields: LogFields): string {
-  let text = escapeControlCharacters(message);
+  return escapeControlCharacters(message) + formatLogFields(fields, hasColor);
+}
+
+/** @returns The fields as `key=value`, each after a space. */
+export function formatLogFields(fields: LogFields, hasColor = false): string {
+  let text = "";
   for (const [key, value] of Object.entries(fields)) {
     if (value !== undefined) text += ` ${paint(hasColor, dim, `${key}=`)}${formatFieldValue(value)}`;
   }

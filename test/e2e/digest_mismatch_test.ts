@@ -138,6 +138,28 @@ test("a server and a mirror that differ show that in each way, while nobody writ
   await expectAlarm(`127.0.0.1:${mirrorPort}`);
 });
 
+test("a standalone server that differs keeps its warning after a write, which its own digest matches", async () => {
+  const options = { dataDir: makeTempPath(), cfg: { "4lw.commands.whitelist": "*" } };
+  const first = await startServer(options);
+  await createValue(first);
+  await first.stop();
+  spoilLogs(options.dataDir);
+  const server = await startServer(options);
+  const [, zxid] = await until(
+    "the log line",
+    () => /Digest mismatch.* zxid=(\w+)/.exec(server.err) ?? undefined,
+  );
+  await runZoon(["shell", "-s", server.address, "create", "/b"], { mustSucceed: true });
+  const out = expect.stringContaining("it may serve wrong data");
+  expect(await runZoon(["doctor", "-s", server.address])).toMatchObject({ code: 1, out });
+  expect(await runZoon(["status", "-s", server.address])).toMatchObject({ code: 0, out });
+  expect(await runZoon(["upgrade-check", server.address])).toMatchObject({ code: 0, out });
+  expect((await runZoon(["health", "-s", server.address])).code).toBe(0);
+  const save = (...flags: string[]) => runZoon(["backup", "save", ...flags, server.dataDir, makeTempPath()]);
+  expect((await save()).err).toBe("");
+  expect((await save("--at", zxid)).err).toMatch(warning);
+});
+
 test("diff --stats finds a running server equal to its files, until only stats change", async () => {
   const server = await startServer({ cfg: { extendedTypesEnabled: "true", ...superCfg } });
   await using zk = await connect(server.address);

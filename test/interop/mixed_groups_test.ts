@@ -5,6 +5,7 @@
 import { expect, test } from "bun:test";
 import type { Flavor } from "../kit/server.ts";
 import { until } from "../kit/wait.ts";
+import { runZoon } from "../kit/zoon.ts";
 import { expectSameTrees, expectSessionMoves, writeSome } from "./ensemble_checks.ts";
 import { withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
@@ -27,6 +28,12 @@ test("a majority of the weight in a majority of the groups is a quorum, with mix
   }, async (servers) => {
     expect((await servers.start()).id).not.toBe(6);
     await expectSessionMoves(servers.members);
+    // The first reads the groups and weights from Apache, and the second from server 1.
+    for (
+      const words of [["doctor", "-s", servers.member(2).address], ["upgrade-check", servers.connectString]]
+    ) {
+      expect((await runZoon(words)).out).toContain("there is no quorum without server 4:");
+    }
     for (const id of [1, 5, 6]) {
       await servers.member(id).kill();
       await writeSome(await servers.settled(), 10);

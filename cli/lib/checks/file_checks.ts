@@ -1,9 +1,10 @@
 import { readdirSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import type { LogFields } from "../../../src/base/log.ts";
 import { maskIfSecret } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { formatMembershipLines } from "../../../src/quorum/membership.ts";
+import { formatLogFields } from "../../../src/io/log_sink.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
 import { collectConfigSources } from "../server_files/config_sources.ts";
 import { checkData } from "./data_checks.ts";
@@ -17,7 +18,7 @@ import { checkStart } from "./start_checks.ts";
 import { checkUser } from "./user_checks.ts";
 import { checkNetwork } from "./network_checks.ts";
 import { checkListedPorts } from "./open_port_checks.ts";
-import { checkMembers } from "./server_checks.ts";
+import { checkMembers } from "./member_checks.ts";
 import { findDataNearConfig } from "../server_files/data_near_config.ts";
 import { findRunningServerPid } from "../server_files/data_user.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
@@ -105,7 +106,7 @@ export function checkConfig(
     { message, fields, advice },
   ): Finding => ({
     where: zooCfg,
-    seen: `${message}: ${Object.values(fields).join(", ")}`,
+    seen: `${message}: ${formatNoticeFields(fields)}`,
     // A notice about JVM flags is only a note: the flags affect only Apache's servers, and zoo.cfg is valid.
     severity: fields.flags !== undefined
       ? "note"
@@ -119,9 +120,15 @@ export function checkConfig(
   checkSharedPorts(config, add);
   checkSpace(config, add);
   if (config.ensemble !== undefined) {
-    findings.push(...checkMembers(formatMembershipLines(config.ensemble.membership), zooCfg));
+    findings.push(...checkMembers(config.ensemble.membership, zooCfg));
   }
   return { config, findings };
+}
+
+/** A single value needs no name. Several get their names, as in the server's log. */
+function formatNoticeFields(fields: LogFields): string {
+  const values = Object.values(fields);
+  return values.length === 1 ? `${values[0]}` : formatLogFields(fields).trimStart();
 }
 
 export function createCollector(findings: Finding[], zooCfg: string): AddFinding {

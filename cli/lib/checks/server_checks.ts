@@ -1,12 +1,12 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
-import { isWildcard } from "../../../src/quorum/membership.ts";
 import { findDigestMismatches } from "../servers/digest_findings.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 import { findFollowerFaults, findNearLimits, findServerFaults } from "../servers/server_findings.ts";
 import { checkBalance } from "./balance_check.ts";
 import { checkElections } from "./election_check.ts";
-import { replaceOwnWildcards } from "./own_wildcards.ts";
+import { checkRunningMembers } from "./member_checks.ts";
+import { normalizeLine, replaceOwnWildcards } from "./member_spelling.ts";
 
 /** A check that compares the servers of an ensemble with each other. */
 type EnsembleCheck = (servers: readonly ServerEvidence[]) => Finding[];
@@ -54,7 +54,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
     const lists = new Map<string, string[]>();
     for (const { server, members } of servers) {
       if (members === undefined || members.length === 0) continue;
-      const list = members.join("\n");
+      const list = members.map(normalizeLine).join("\n");
       lists.set(list, [...lists.get(list) ?? [], server]);
     }
     if (lists.size < 2) return [];
@@ -79,11 +79,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
       advice: "give each its own number in the file myid (in containers: ZOO_MY_ID)",
     }));
   },
-  (servers) => {
-    const { members = [], conf } = servers.find((server) => (server.members?.length ?? 0) > 0) ?? {};
-    const groups = [...conf ?? []].filter(([key]) => key.startsWith("group.")).map((pair) => pair.join("="));
-    return checkMembers([...members, ...groups], servers[0]?.server ?? "");
-  },
+  checkRunningMembers,
   (servers) => {
     const leaders = servers.filter((server) => server.figures?.get("server_state") === "leader");
     if (leaders.length < 2) return [];
@@ -96,39 +92,3 @@ const ensembleChecks: readonly EnsembleCheck[] = [
   },
   findDigestMismatches,
 ];
-
-/**
- * Checks the list of an ensemble's servers: `server.N=host:port:port…` lines, and any groups and weights.
- *
- * @param where What the findings are about.
- */
-export function checkMembers(members: readonly string[], where: string): Finding[] {
-  const voters = members.filter((line) => line.startsWith("server.") && !/:observer\b/.test(line));
-  const findings: Finding[] = [];
-  // With groups, the number of voters does not tell how many may fail.
-  const hasGroups = members.some((line) => line.startsWith("group."));
-  if (!hasGroups && voters.length > 0 && voters.length % 2 === 0) {
-    findings.push({
-      severity: "warning",
-      where,
-      seen: `${voters.length} servers vote: they tolerate no more failures than ${voters.length - 1} would`,
-      advice: voters.length === 2 ? "add a third server" : "add a voter, or turn one voter into an observer",
-    });
-  }
-  const hosts = Map.groupBy(voters, (line) => parseMemberHost(line));
-  for (const [host, lines] of hosts) {
-    if (lines.length < 2 || isWildcard(host)) continue;
-    findings.push({
-      severity: "warning",
-      where,
-      seen: `${lines.length} voters are on ${host}: if it fails, the quorum may be lost`,
-      advice: "run each voter on a separate machine",
-    });
-  }
-  return findings;
-}
-
-function parseMemberHost(line: string): string {
-  const address = line.slice(line.indexOf("=") + 1).trim();
-  return /^\[([^\]]+)\]/.exec(address)?.[1] ?? address.slice(0, address.indexOf(":"));
-}

@@ -27,10 +27,11 @@ export function findDigestMismatches(asked: readonly ServerEvidence[], all = ask
   );
   const findings = [
     ...standalone.filter(reportsLastingMismatch).map(describeStandaloneMismatch),
+    ...standalone.filter(reportsPastMismatch).map(describePastStandaloneMismatch),
     ...servers.flatMap(findWorkerMismatches),
   ];
   const sides = compareDigests(servers) ?? compareCounts(members);
-  if (sides === undefined) return [...findings, ...findPastMismatches(servers, isLeaderAlone)];
+  if (sides === undefined) return [...findings, ...findPastMismatches(members, isLeaderAlone)];
   const differing = members.filter(reportsLastingMismatch);
   const mayHaveEnded = differing.length > 0 &&
     differing.every(({ countTrend }) => countTrend?.hasGrown === false);
@@ -53,6 +54,19 @@ function describeStandaloneMismatch({ server, figures }: ServerEvidence): Findin
     advice: "save its files with zoon backup save, and compare that backup with the running server by " +
       `zoon diff --stats. Then ${seeMismatchSteps}`,
     where: server,
+  };
+}
+
+/** The digests of a standalone server's new txns build on the tree that it has loaded, right or wrong. */
+function describePastStandaloneMismatch({ server }: ServerEvidence): Finding {
+  return {
+    severity: "warning",
+    where: server,
+    seen: "there was a digest mismatch at earlier txns, so it may serve wrong data: " +
+      "a standalone server compares its new txns only with its own tree",
+    advice:
+      "do not restart it yet. Find the zxid of the mismatch in its log, and run zoon backup save --at " +
+      `with that zxid. For the steps, ${seeMismatchSteps}`,
   };
 }
 
@@ -115,9 +129,7 @@ function compareCounts(servers: readonly ServerEvidence[]): Sides | undefined {
 
 /** A server that rejoins a wrong leader may get its tree. So a mismatch that has ended still gets a note. */
 function findPastMismatches(servers: readonly ServerEvidence[], isLeaderAlone: boolean): Finding[] {
-  const past = servers.filter(({ figures, countTrend }) =>
-    parseDigestState(figures).digestDiffers === false || countTrend?.step === "ended"
-  );
+  const past = servers.filter(reportsPastMismatch);
   return past.length === 0 ? [] : [{
     severity: "note",
     where: listNames(past),
@@ -125,6 +137,10 @@ function findPastMismatches(servers: readonly ServerEvidence[], isLeaderAlone: b
     advice: (isLeaderAlone ? `${nameAllAdvice}. If` : "if") +
       ` you do not know its cause, ${seeMismatchSteps}`,
   }];
+}
+
+function reportsPastMismatch({ figures, countTrend }: ServerEvidence): boolean {
+  return parseDigestState(figures).digestDiffers === false || countTrend?.step === "ended";
 }
 
 /** True if the server's main process has had a mismatch that is not known to have ended. */

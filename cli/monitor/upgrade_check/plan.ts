@@ -1,7 +1,9 @@
 import { zookeeperVersion, zoonVersion } from "../../../src/admin/version.ts";
 import { snapshotOnlyFlag } from "../../../src/consensus/learner_protocol.ts";
 import { buildDate } from "../../../src/io/process_info.ts";
+import { findDigestMismatches } from "../../lib/servers/digest_findings.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
+import { checkNeededVoters, checkRunningMembers } from "../../lib/checks/member_checks.ts";
 import { checkHealth } from "../../lib/checks/server_checks.ts";
 import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
 import type { ServerReport } from "../../lib/servers/server_report.ts";
@@ -14,6 +16,8 @@ export interface UpgradePlan {
   readonly data?: string;
   /** Problems that must be fixed before the upgrade. */
   readonly obstacles: readonly Finding[];
+  /** What to know before a running server is restarted. These are no obstacles. */
+  readonly warnings?: readonly Finding[];
   /** TLS files that this user may not read. They are no obstacle: the server may run as another user. */
   readonly unchecked?: readonly string[];
   /** Why the `-D` flags in Apache's start script were not checked. That is no obstacle. */
@@ -81,8 +85,11 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
   const needsFlag = order.some(({ state, version }) =>
     state !== "standalone" && !version.includes("-zoon-") && !isBefore(version, "3.5.0")
   );
+  const warnings = [...checkRunningMembers(servers, checkNeededVoters), ...findDigestMismatches(servers)]
+    .filter(({ severity }) => severity === "warning");
   return {
     obstacles,
+    ...warnings.length > 0 && { warnings },
     ...needsFlag && { first: snapshotOnlyAdvice },
     order,
     changes: [...changes, ...describeNewTreeLimit(servers)],

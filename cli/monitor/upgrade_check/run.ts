@@ -216,16 +216,17 @@ function isObserverMaster({ settings, ensemble, serverId }: ServerConfig): boole
   return isVoter && Number(settings.observerMasterPort ?? settings["zookeeper.observerMasterPort"]) > 0;
 }
 
+function formatFinding({ where, seen, advice }: Finding): string {
+  return `  ${where}: ${seen}\n    → ${advice}`;
+}
+
 function formatUpgradePlan(plan: UpgradePlan): string {
-  const { obstacles, unchecked, uncheckedFlags, first, order, changes, data } = plan;
+  const { obstacles, warnings, unchecked, uncheckedFlags, first, order, changes, data } = plan;
   const lines: string[] = [];
   if (data !== undefined) lines.push(data);
   if (first !== undefined) lines.push(data === undefined ? `First ${first}.` : `${first}.`);
   if (obstacles.length > 0) {
-    lines.push(
-      "Not now:",
-      ...obstacles.map(({ where, seen, advice }) => `  ${where}: ${seen}\n    → ${advice}`),
-    );
+    lines.push("Not now:", ...obstacles.map(formatFinding));
   } else if (order.length > 0) {
     lines.push(
       order.length === 1
@@ -238,6 +239,7 @@ function formatUpgradePlan(plan: UpgradePlan): string {
   } else {
     lines.push(data === undefined ? "All servers run this version." : "Nothing prevents the upgrade.");
   }
+  if (warnings !== undefined) lines.push("Warning:", ...warnings.map(formatFinding));
   if ((unchecked ?? uncheckedFlags) !== undefined) lines.push("Not checked:");
   if (unchecked !== undefined) {
     lines.push(

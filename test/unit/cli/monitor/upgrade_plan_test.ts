@@ -93,3 +93,19 @@ test("the changes depend on Apache's version", () => {
   expect(told("3.10.0")).toEqual([false, true, false]);
   expect(["3.11.0", "4.0.0"].map(told)).toEqual([[false, true, true], [false, true, true]]);
 });
+
+test("a voter that the quorum needs, and a standalone server's past mismatch, are warnings and no obstacles", () => {
+  const members = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888`);
+  const conf = new Map([["group.1", "1:2:3"], ["weight.1", "10"]]);
+  const figures = new Map([["server_state", "standalone"], ["digest_differs", "0"]]);
+  const rows: [Partial<ServerEvidence>, string][] = [
+    [{ members, conf }, "no quorum without server 1:"],
+    [{ members: members.slice(0, 2) }, "no quorum without server 1 or server 2:"],
+    [{ figures }, "it may serve wrong data"],
+  ];
+  for (const [more, text] of rows) {
+    expect(planUpgrade([{ ...serverBuilt(buildDate), ...more }]))
+      .toMatchObject({ obstacles: [], warnings: [{ seen: expect.stringContaining(text) }] });
+  }
+  expect(planUpgrade([{ ...serverBuilt(buildDate), members }]).warnings).toBeUndefined();
+});

@@ -273,3 +273,14 @@ test.each<[string, string[], string]>([
 ])("the notice %j has its own advice", (notice, lines, advice) => {
   expect(examine(lines).seen.split("\n").find((line) => line.includes(notice))).toContain(`→ ${advice}`);
 });
+
+test("several values of a notice get their names, and a single one gets none", () => {
+  const { seen } = examine(["skipACL=true", "tickTme=1"]);
+  expect(seen).toContain("Ignoring an invalid value: key=skipACL value=true expected=yes →");
+  expect(seen).toContain("have no effect: tickTme");
+});
+
+test("a voter that the quorum needs is named", () => {
+  expect(examine([...members("a", "b", "c"), "group.1=1:2:3", "weight.2=10"]).seen)
+    .toContain("there is no quorum without server 2:");
+});

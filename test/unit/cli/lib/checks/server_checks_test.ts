@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { checkMembers, checkServers } from "../../../../../cli/lib/checks/server_checks.ts";
+import { checkServers } from "../../../../../cli/lib/checks/server_checks.ts";
 import type { ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
 import type { ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
 
@@ -268,18 +268,66 @@ describe("several servers", () => {
 });
 
 test("an even number of voters and voters on one machine are reported; observers do not count", () => {
-  const found = checkMembers(["server.1=a:1:2", "server.2=a:3:4", "server.3=b:1:2:observer"], "zoo.cfg");
+  const found = checkServers([
+    well(1, { members: ["server.1=a:1:2", "server.2=a:3:4", "server.3=b:1:2:observer"] }),
+  ]);
+  expect(found[0].advice).toBe("add a third server");
   expect(found.map((each) => each.seen)).toEqual([
     "2 servers vote: they tolerate no more failures than 1 would",
     "2 voters are on a: if it fails, the quorum may be lost",
   ]);
 });
 
-test("groups and weights are no servers, and an even number of voters in groups is no fault", () => {
-  const groups = ["group.1=1:2", "group.2=3", "weight.1=1", "weight.2=1", "weight.3=1"];
-  expect(checkMembers([...members, ...groups], "zoo.cfg")).toEqual([]);
-  const conf = new Map([["group.1", "1:2:3:4"], ["weight.1", "2"]]);
-  expect(seen(well(1, { members: [...members, "server.4=d:1:2;3"], conf }))).toEqual([]);
+/** @param votes Lines of groups and weights, and `observer=N` for each observer. */
+function checkVotes(size: number, votes: string) {
+  const conf = new Map(votes.split(" ").map((line) => line.split("=") as [string, string]));
+  const members = Array.from({ length: size }, (_, at) => at + 1)
+    .map((id) => `server.${id}=zk${id}:1:2${conf.get("observer") === `${id}` ? ":observer" : ""}`);
+  return checkServers([well(1, { members, conf })]);
+}
+
+test.each([
+  [3, "group.1=1:2:3 weight.1=10 weight.2=1 weight.3=1", "server 1"],
+  [3, "group.1=1:2:3 weight.3=2", "server 3"],
+  [3, "group.1=1:2:3 weight.3=0", "server 1 or server 2"],
+  [4, "group.1=1:2:3 group.2=4", "server 4"],
+  [3, "group.1=1:2 group.2=3", "server 1 or server 2 or server 3"],
+])("%i servers with %s have no quorum without %s", (size, votes, needed) => {
+  expect(checkVotes(size, votes)).toMatchObject([{
+    severity: "warning",
+    seen: expect.stringContaining(`there is no quorum without ${needed}:`),
+    advice: expect.stringContaining("weight.N"),
+  }]);
+});
+
+test.each([
+  [1, "group.1=1"],
+  [2, "observer=2"],
+  [3, "group.1=1:2:3 weight.1=5 weight.2=5 weight.3=5"],
+  [4, "group.1=1:2:3:4"],
+  [4, "group.1=1:2:3:4 weight.4=0"],
+  [4, "group.1=1:2:3 observer=4"],
+  [5, "group.1=1:2 group.2=3:4 group.3=5"],
+  [6, "group.1=1:2:3 group.2=4:5:6"],
+  [9, "group.1=1:2:3 group.2=4:5:6 group.3=7:8:9"],
+])("%i servers with %s get no finding", (size, votes) => {
+  expect(checkVotes(size, votes)).toEqual([]);
+});
+
+test("two voters need a third, also in a group", () => {
+  expect(checkVotes(2, "group.1=1:2").map(({ advice }) => advice)).toEqual(["add a third server"]);
+});
+
+test("IPv6 addresses are compared, not their spellings", () => {
+  const listing = (id: number, ...hosts: string[]) =>
+    well(id, { members: hosts.map((host, at) => `server.${at + 1}=[${host}]:1:2;[${host}]:3`) });
+  const apache = listing(2, "fd00:0:0:0:0:0:0:a", "fd00:0:0:0:0:0:0:b", "fd00:0:0:0:0:0:0:c");
+  const zoon = listing(3, "FD00::A", "fd00::b", "fd00::c");
+  expect(seen(listing(1, "::", "fd00::b", "fd00::c"), apache, zoon)).toEqual([]);
+  expect(seen(listing(1, "fd00::a", "fd00::b", "fd00::c:0"), apache, zoon)).toEqual([
+    "zk1:2181 | zk2:2181 and zk3:2181: their lists of servers differ",
+  ]);
+  expect(seen(listing(1, "fd00::a", "fd00:0::a", "fd00::c"))[0]).toContain("2 voters are on fd00::a");
 });
 
 describe("a server's own wildcard", () => {

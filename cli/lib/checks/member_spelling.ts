@@ -1,10 +1,14 @@
-/** A server may list itself as 0.0.0.0 or [::], to listen on all addresses. The others give its host. */
+/**
+ * Servers may spell the same `server.N` line in different ways. Apache writes an IPv6 address with all its
+ * zeros. And a server may list itself as 0.0.0.0 or [::], to listen on all addresses.
+ */
 import { parseMemberLines } from "../../../src/quorum/member_lines.ts";
 import {
   type ClientAddress,
   type EnsembleMember,
   formatServerLine,
   isWildcard,
+  normalizeHost,
 } from "../../../src/quorum/membership.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
@@ -18,13 +22,19 @@ export function replaceOwnWildcards(servers: readonly ServerEvidence[]): ServerE
     const ofOthers = servers.flatMap(({ conf, members = [] }) =>
       conf?.get("serverId") === server.conf?.get("serverId") ? [] : members
     ).filter((line) => line.startsWith(key));
-    if (new Set(ofOthers).size !== 1) return server;
+    if (new Set(ofOthers.map(normalizeLine)).size !== 1) return server;
     const [given] = ofOthers;
     const members = server.members?.map((line) =>
       line.startsWith(key) && isSameButForWildcards(line, given) ? given : line
     );
     return { ...server, members };
   });
+}
+
+/** @returns A `server.N` line in a form that can be compared. */
+export function normalizeLine(line: string): string {
+  const member = parseLine(line);
+  return member === undefined ? line : `server.${member.id}=${formatServerLine(member)}`;
 }
 
 function isSameButForWildcards(ownLine: string, otherLine: string): boolean {
@@ -43,7 +53,8 @@ function isSameButForWildcards(ownLine: string, otherLine: string): boolean {
   return formatServerLine(filled) === formatServerLine(other);
 }
 
+/** @returns The member, with its IPv6 addresses in a form that can be compared. */
 function parseLine(line: string): EnsembleMember | undefined {
-  const [key, value] = line.split("=");
+  const [key, value] = line.replace(/(?<=\[)[^\]]*/g, normalizeHost).split("=");
   return parseMemberLines([{ key, value }], { version: 0, multiAddress: true }).membership.servers[0];
 }
