@@ -121,7 +121,7 @@ class Terminal implements ShellOutput {
     for (const stream of [process.stdin, process.stderr]) stream.on("error", () => {});
     for (const signal of listStopSignals()) process.on(signal, () => this.#onSignal(signal));
     process.on("SIGCONT", () => this.#takeTerminal());
-    process.stdout.on("resize", () => this.#redraw());
+    process.stdout.on("resize", () => this.#reader.redraw());
     process.stdin.setRawMode(true);
     process.stdin.on("data", this.#reader.receive).on("end", () => this.#onEnd());
     try {
@@ -175,7 +175,7 @@ class Terminal implements ShellOutput {
     // Turn raw mode off and on again: the runtime ignores the call if it believes the mode is already set.
     process.stdin.setRawMode(false);
     process.stdin.setRawMode(true);
-    this.#redraw();
+    this.#reader.redraw();
   }
 
   #onSignal(signal: NodeJS.Signals): void {
@@ -218,12 +218,6 @@ class Terminal implements ShellOutput {
     const where = place === null || place === "/" ? "" : ` ${showText(place)}`;
     const star = this.#runner.isInTransaction ? "*" : "";
     return `[zk: ${abbreviateServers(servers)}(${stateName})${where} ${history.length}]${star} `;
-  }
-
-  /** Draws the whole line again, since the screen may have changed. */
-  #redraw(): void {
-    if (!this.#display.isDumb) this.#display.remove();
-    this.#reader.draw();
   }
 
   /** @returns Null if the server is slow or not connected. */

@@ -1,6 +1,7 @@
 /**
- * Draws the prompt and the line that is being typed. It remembers what is on the screen, and writes only what
- * has changed.
+ * Draws the prompt and the line that is being typed. It remembers what is on the screen, so that a long paste
+ * is drawn once. But it never patches the text before the cursor: that may have scrolled out of the window,
+ * or another program may have printed over it.
  *
  * A dumb terminal gets no escape sequences. Backspaces erase within a row; for any other change the line is
  * written again below.
@@ -91,8 +92,10 @@ export class LineDisplay {
   /** @returns False if the whole line must be drawn again. */
   #canUpdate(prompt: string, text: string): boolean {
     if (this.#shown?.prompt !== prompt) return false;
+    if (this.isDumb) return true;
+    if (!text.startsWith(this.#shown.beforeCursor)) return false;
     // Terminals disagree on the width of emoji and others, so only in ASCII is it certain where to erase.
-    return this.isDumb || text.startsWith(this.#shown.text) || !/[^ -~]/.test(this.#shown.text);
+    return text.startsWith(this.#shown.text) || !/[^ -~]/.test(this.#shown.text);
   }
 
   /** Erases from the first character that differs from `text`. @returns The length of the text that stays. */

@@ -10,7 +10,7 @@ import type { Completion } from "./completion.ts";
 import { ExtraKeys } from "./extra_keys.ts";
 import { historyLinesMax } from "./history_file.ts";
 import type { LineDisplay } from "./line_display.ts";
-import { createKeyDecoder, isControl, type Key, LineEditor } from "./line_editor.ts";
+import { createKeyDecoder, isControl, type Key, LineEditor, textKey } from "./line_editor.ts";
 
 /** A long paste arrives in chunks. The paste is considered finished after this many ms without input. */
 const pasteEndMs = 200;
@@ -84,6 +84,12 @@ export class LineReader {
     this.#display.draw(this.#extraKeys.prompt ?? this.#host.formatPrompt(), line, cursor);
   }
 
+  /** Draws the whole line again, since the screen may have changed. */
+  redraw(): void {
+    if (!this.#display.isDumb) this.#display.remove();
+    this.draw();
+  }
+
   /** Calls a function that writes to the terminal, and draws the line again below its output. */
   printAbove(write: () => void): void {
     this.#display.remove();
@@ -126,11 +132,14 @@ export class LineReader {
     this.draw();
     while (this.#isReading && this.#waitingTab === null && this.#held.length > 0) {
       const key = this.#held.shift()!;
+      const oldLine = this.#editor.line;
       if (!this.#extraKeys.handle(key)) this.#press(key);
       this.#previousKey = key;
       const { line, cursor } = this.#editor;
       if (this.#display.isDumb && cursor < line.length) this.#editor.press({ name: "end" });
-      this.draw();
+      // Up may only add to the line, but the user has not typed that line, and must see all of it.
+      if (key.name === textKey || line === oldLine) this.draw();
+      else this.redraw();
     }
   }
 

@@ -169,6 +169,28 @@ describe.each(["xterm", "dumb"])("with TERM=%s", (term) => {
   });
 });
 
+describe("after the prompt has left the screen", () => {
+  const up = "\x1b[A";
+
+  test.each([
+    ["Up", [up], up, "rm /prod"],
+    ["Up that only adds to the line", ["rm /p"], up, "rm /prod"],
+    ["Backspace", ["rm /prod/"], backspace, "rm /prod"],
+    ["Ctrl-U", ["rm /prod"], ctrlU, ""],
+    ["Ctrl-K", ["rm /prod", home], ctrlK, ""],
+  ])("%s shows the prompt and the whole line", (_, before, key, line) => {
+    const prompt = new Prompt("xterm").endCommand();
+    prompt.type("rm /prod", enter).endCommand().type("rm /test", enter).endCommand().type(...before);
+    prompt.screen.write("job done\r\n");
+    expect(prompt.type(key).screen.current).toBe(`> ${line}`);
+  });
+});
+
+test("a paste is drawn once, also before the end of the line", () => {
+  const prompt = new Prompt("xterm").endCommand().type('""', left, ...Array(50).fill("x".repeat(100)));
+  expect(prompt.output.match(/x/g)).toHaveLength(5000);
+});
+
 describe("while Tab waits", () => {
   const pressTab = () => new Prompt("xterm").endCommand().type("deleteall /jobs/", tab);
 
