@@ -48,6 +48,8 @@ export interface Source {
   readonly quoted: string;
   /** The unquoted part of the word. */
   readonly unquoted: string;
+  /** Set if the word ends with an unquoted `/`, and a Tab follows it. */
+  readonly hasTabAfterSlash?: true;
   readonly uses: readonly Use[];
   /** Names of unset variables, which are kept as literal text. */
   readonly unset: readonly string[];
@@ -204,7 +206,9 @@ class Splitter {
       if (isOpen) openQuote = quote;
       else this.#readBare(start);
       const quoted = quote === '"' ? line.slice(start + 1, quotesEnd - 1) : "";
-      words.push(this.#content.word(start, quoted, line.slice(quotesEnd, this.#at)));
+      const unquoted = line.slice(quotesEnd, this.#at);
+      const hasTabAfterSlash = line.startsWith("/\t", this.#at - 1) || undefined;
+      words.push(this.#content.word({ start, quoted, unquoted, hasTabAfterSlash }));
       inWord = this.#at === line.length;
     }
     return { words, openQuote, inWord };
@@ -326,10 +330,10 @@ class Content {
     else this.#uses.push({ name, value, text: decoder.decode(data), isFirst });
   }
 
-  word(start: number, quoted: string, unquoted: string): Word {
+  word(typed: Omit<Source, "uses" | "unset" | "problem">): Word {
     const bare = this.#bare ?? undefined;
     const uses = this.#uses;
-    const source = { start, quoted, unquoted, uses, unset: this.unset, problem: this.#problem };
+    const source = { ...typed, uses, unset: this.unset, problem: this.#problem };
     if (this.#parts.length === 0) return new Word(this.#text, { bare, source });
     const bytes = new Uint8Array(Buffer.concat([...this.#parts, encoder.encode(this.#text)]));
     const isNull = bytes.length === 0 && uses.length === 1 && uses[0].value.data === null;

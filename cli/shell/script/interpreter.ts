@@ -20,6 +20,8 @@ export interface InterpreterOptions {
   readonly namesWithFields?: ReadonlySet<string>;
   /** True if a warning makes its line fail. */
   readonly isStrict?: boolean;
+  /** True if the rest of a paste runs after a line has failed. */
+  readonly keepGoing?: boolean;
   /** Receives a warning and its line number. By default the warning is printed unchanged. */
   readonly onWarning?: (message: string, line: number | null, passesStrict?: true) => void;
   /** Called before a line runs, unless the line is pipelined. */
@@ -37,6 +39,7 @@ export class Interpreter implements LineRunner {
   readonly #variables: Variables;
   readonly #namesWithFields: InterpreterOptions["namesWithFields"];
   readonly #isStrict: boolean;
+  readonly #keepsGoing: boolean;
   readonly #onWarning: NonNullable<InterpreterOptions["onWarning"]>;
   readonly #onRun: InterpreterOptions["onRun"];
   #transaction: OpenTransaction | null = null;
@@ -48,6 +51,7 @@ export class Interpreter implements LineRunner {
     this.#variables = new Variables(variables);
     this.#namesWithFields = namesWithFields;
     this.#isStrict = isStrict;
+    this.#keepsGoing = options.keepGoing === true;
     this.#onWarning = onWarning ?? ((message) => shell.warn(message));
     this.#onRun = onRun;
   }
@@ -269,7 +273,7 @@ export class Interpreter implements LineRunner {
     if (statement.name !== null) this.#variables.set(statement.name, makeFailedEntry(line));
     if (statement.command !== null) shell.onFailure(statement.command, described);
     // With --keep-going, the lines after an invalid begin must not run outside a transaction.
-    if (statement.command?.name === "begin" && shell.isScript) {
+    if (statement.command?.name === "begin" && (shell.isScript || this.#keepsGoing)) {
       this.#transaction ??= new OpenTransaction(line);
     }
     this.#transaction?.markFailed(line);
