@@ -4,7 +4,14 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { locateOwnServer, type OwnServer } from "../../lib/server_files/own_server.ts";
 import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
-import { describeStaleData, isRunning, notRunning } from "../../lib/server_files/stale_data.ts";
+import {
+  describeStaleData,
+  isRunning,
+  isUnloggedObserver,
+  logsNothing,
+  notRunning,
+  warnOfUnloggedObserver,
+} from "../../lib/server_files/stale_data.ts";
 import { readStatus } from "../../lib/servers/server_evidence.ts";
 import { stateOf } from "../../lib/servers/server_status.ts";
 
@@ -16,6 +23,12 @@ const answerMaxMs = 5_000;
  * @throws {CliError} Instead of the warning, with `--require-serving`.
  */
 export async function checkServing(storage: ServerStorage, isRequired: boolean): Promise<void> {
+  if (isUnloggedObserver(storage)) {
+    if (isRequired) {
+      throw failure(`${describeStaleData(storage, logsNothing)}. Nothing was saved: use a voter`);
+    }
+    return warnOfUnloggedObserver(storage);
+  }
   const { configFile } = storage.config;
   const own = configFile === undefined ? undefined : await locateOwnServer(configFile);
   if (isRequired && !own?.address) {

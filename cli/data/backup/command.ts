@@ -31,8 +31,8 @@ HTTP, which needs admin.enableServer=true in their zoo.cfg and the super user's 
 server gives an exact snapshot over HTTP only while nobody writes; reading its directory has no such
 limit.
 
-A server that is stopped or has no leader may have old data. This is a warning, or an error with
---require-serving.
+A server that is stopped or has no leader may have old data, and so may an observer with
+syncEnabled=false. This is a warning, or an error with --require-serving.
 
 The file gets its final name only once it is complete. It is compressed if the name ends in .gz.
 

@@ -13,7 +13,7 @@ import { readDisk } from "../../lib/kit/text/reading_progress.ts";
 import { readTime, showTime } from "../../lib/kit/text/times.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
-import { warnOfStoppedMember } from "../../lib/server_files/stale_data.ts";
+import { warnOfStaleData } from "../../lib/server_files/stale_data.ts";
 
 export interface HistoryFlags {
   readonly dataDir?: string;
@@ -29,7 +29,7 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
   const storage = findStorage(await chooseData(flags.dataDir));
   const directory = storage.dirs.logs;
   if (!nodeDisk.exists(directory)) throw noDataError(directory, storage.config);
-  warnOfStoppedMember(storage);
+  warnOfStaleData(storage);
   const output = new LineOutput();
   const note = (text: string) => {
     output.end();

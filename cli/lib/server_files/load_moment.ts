@@ -27,7 +27,7 @@ import { listByZxid } from "../../../src/storage/file_names.ts";
 import { guessMeaning } from "./look_back/mistyped_zxid.ts";
 import { writeErr } from "../kit/output.ts";
 import { type CliError, failure } from "../kit/errors.ts";
-import { warnOfStoppedMember } from "./stale_data.ts";
+import { warnOfStaleData } from "./stale_data.ts";
 import { chooseData } from "./target_data.ts";
 
 /** @returns The files of the server that `--data-dir` names. @throws {CliError} If there are none. */
@@ -36,7 +36,7 @@ export function findPastFiles(path: string): PastFiles {
   const { dirs, config } = storage;
   const missing = [dirs.snapshots, dirs.logs].find((directory) => !nodeDisk.exists(directory));
   if (missing !== undefined) throw noDataError(missing, config);
-  warnOfStoppedMember(storage);
+  warnOfStaleData(storage);
   return { disk: readDisk, dirs };
 }
 

@@ -7,16 +7,19 @@ import { reportMismatch } from "../kit/files/digest_mismatch.ts";
 import { newTree } from "../kit/new_tree.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 import type { ServerStorage } from "./server_storage.ts";
+import { isUnloggedObserver, warnOfUnloggedObserver } from "./stale_data.ts";
 import { explainStorageError } from "./storage_failure.ts";
 
 /**
  * Reads all that is left of a server's data, also behind damage.
  * @throws {CliError} If there is none, or it cannot be read.
  */
-export function readSurvivingData({ config, dirs }: ServerStorage): Survivor {
+export function readSurvivingData(storage: ServerStorage): Survivor {
+  const { config, dirs } = storage;
   if (findOldData(nodeDisk, dirs).files.length === 0) {
     throw wrongUsage(`There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg`);
   }
+  if (isUnloggedObserver(storage)) warnOfUnloggedObserver(storage);
   try {
     // The dataLogDir may be missing because its volume is not mounted.
     const logs = nodeDisk.exists(dirs.logs) ? dirs.logs : dirs.snapshots;

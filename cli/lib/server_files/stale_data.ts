@@ -1,9 +1,10 @@
-/** Warns that the files of a server that is not serving may lack the ensemble's newest txns. */
+/** Warns that the files of a server may lack the ensemble's newest txns. */
 import { DiskError } from "../../../src/base/disk.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { decodeTxnHeader } from "../../../src/protocol/txn.ts";
+import { findMember } from "../../../src/quorum/membership.ts";
 import { isDamage } from "../../../src/storage/errors.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
@@ -11,19 +12,32 @@ import { writeErr } from "../kit/output.ts";
 import { formatDuration } from "../kit/text/quantities.ts";
 import { showTime } from "../kit/text/times.ts";
 import { findProcessUsingData, findRunningServerPid } from "./data_user.ts";
-import { isMember, type ServerStorage } from "./server_storage.ts";
+import { isMember, isSetAside, type ServerStorage } from "./server_storage.ts";
 
 export const notRunning = "is not running";
+export const logsNothing = "is an observer that logs no txns (syncEnabled=false)";
 
 export function isRunning(storage: ServerStorage): boolean {
   return (findRunningServerPid(storage.config.storage.dataDir) ?? findProcessUsingData(storage)) !==
     undefined;
 }
 
-export function warnOfStoppedMember(storage: ServerStorage): void {
-  if (isMember(storage) && !isRunning(storage)) {
+/** True for an observer with `syncEnabled=false`. Its files are old even while it serves. */
+export function isUnloggedObserver(storage: ServerStorage): boolean {
+  const { ensemble, serverId = -1 } = storage.config;
+  return ensemble?.observerSync === false && !isSetAside(storage) &&
+    findMember(ensemble.membership, serverId)?.observer === true;
+}
+
+export function warnOfStaleData(storage: ServerStorage): void {
+  if (isUnloggedObserver(storage)) warnOfUnloggedObserver(storage);
+  else if (isMember(storage) && !isRunning(storage)) {
     writeErr(`zoon: warning: ${describeStaleData(storage, notRunning)}\n`);
   }
+}
+
+export function warnOfUnloggedObserver(storage: ServerStorage): void {
+  writeErr(`zoon: warning: ${describeStaleData(storage, logsNothing)}. Use a voter\n`);
 }
 
 /** @param state The server's problem, such as {@link notRunning}. */
