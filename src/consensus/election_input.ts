@@ -19,7 +19,7 @@ export type IneligibleReason =
   | "disk busy"
   /** No quorum could reach the server when it last led. */
   | "unreachable"
-  /** The server's tree differs from its last leader's, and that leader's snapshot has not arrived yet. */
+  /** The server's tree differs from its last leader's or from its own files, so it needs a snapshot. */
   | "wrong tree";
 
 /** A server's own state, as input to an election. */

@@ -12,7 +12,7 @@ for (const workers of process.platform === "linux" ? [1, 2] : [1]) {
   test(`no connection, write or watch event is lost, with --workers ${workers}`, async () => {
     const flags = ["--workers", String(workers)];
     await using ensemble = await createEnsemble(alike("zoon"), {
-      cfg: { holdClientsMs: "60000", silentLeaderMs: "3000" },
+      cfg: { holdClientsMs: "60000", silentLeaderMs: "3000", flushDelay: workers === 1 ? "2" : "0" },
       flags,
     });
     for (const fault of Object.keys(leaderFaults) as LeaderFault[]) {

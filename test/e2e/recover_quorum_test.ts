@@ -1,8 +1,9 @@
 /** Most servers of an ensemble are lost, and one that is left goes on alone. */
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
+import { freePorts } from "../../src/local_ensemble/local_ensemble.ts";
 import { caughtUp } from "../interop/ensemble_checks.ts";
-import { alike, createEnsemble } from "../kit/ensemble.ts";
+import { alike, createEnsemble, type Member } from "../kit/ensemble.ts";
 import { runZoon } from "../kit/zoon.ts";
 
 function recoverQuorum(...words: string[]) {
@@ -21,8 +22,18 @@ async function childrenAt(address: string): Promise<string[]> {
   return children.sort();
 }
 
+async function listTwoAddresses({ id, host, ports }: Member): Promise<Record<string, string>> {
+  const addresses = [await freePorts(), ports].map(({ quorum, election }) => `${host}:${quorum}:${election}`);
+  return { [`server.${id}`]: addresses.join("|") };
+}
+
 test.each([{ size: 3 }, { size: 5 }])("an ensemble of $size loses its quorum", async ({ size }) => {
-  await using ensemble = await createEnsemble(alike("zoon", size));
+  await using ensemble = await createEnsemble(alike("zoon", size), {
+    cfg: size === 3 ? { "digest.enabled": "false" } : { "multiAddress.enabled": "true" },
+  });
+  if (size === 5) {
+    for (const member of ensemble.members) ensemble.configure(await listTwoAddresses(member));
+  }
   await ensemble.start();
   const zooCfg = ensemble.member(1).zooCfg;
   await createAt(ensemble.member(2).address, "/early");
@@ -55,6 +66,7 @@ test.each([{ size: 3 }, { size: 5 }])("an ensemble of $size loses its quorum", a
     err: expect.stringContaining("are a quorum"),
   });
 
+  ensemble.member(1).configure({ leaderServes: "no" });
   expect(await recoverQuorum(zooCfg, ...data, "--yes")).toMatchObject({ code: 0, err: "" });
   ensemble.member(1).start();
   expect(await childrenAt(ensemble.member(1).address)).toEqual(["early", "late", "zookeeper"]);

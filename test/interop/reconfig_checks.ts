@@ -31,6 +31,9 @@ export function listOf(members: readonly Member[]): Record<string, string> {
 export async function startJoining(ensemble: Ensemble, flavor: Flavor, role: Role): Promise<Member> {
   const server = ensemble.add(planOf(flavor), await freePorts(), listOf(ensemble.running));
   server.configure({ [`server.${server.id}`]: lineOf(server, role) });
+  // An observer without a log needs a snapshot when it becomes a voter, also from an Apache leader.
+  const isMixed = ensemble.members.some((member) => member.flavor !== "zoon");
+  if (flavor === "zoon" && isMixed) server.configure({ syncEnabled: "false" });
   server.start();
   await server.serves();
   return server;

@@ -211,6 +211,20 @@ export const damage: readonly Mutation[] = [
     noticedBy: ["epoch-of-an-emptied-disk"],
   },
   {
+    bug: "an observer without a log logs again after a gap",
+    file: "src/server/member/member.ts",
+    from: " || (isLogged && this.hasUnloggedTxns)",
+    to: "",
+    noticedBy: ["promoted-observer", "observer-without-log-helps"],
+  },
+  {
+    bug: "a promoted observer leads with a gap in its log",
+    file: "src/server/member/lifecycle.ts",
+    from: "leads && this.#facts.hasUnloggedTxns",
+    to: "false",
+    noticedBy: ["promoted-observer-must-lead"],
+  },
+  {
     bug: "a server forgets in an election that its tree is wrong",
     file: "src/server/member/member_facts.ts",
     from: "member.wantsSnapshot",
@@ -220,7 +234,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server with a wrong tree is a candidate",
     file: "src/server/member/lifecycle.ts",
-    from: '    if (hasWrongTree) return "wrong tree";\n',
+    from: '    if (hasWrongTree || hasUnloggedTxns) return "wrong tree";\n',
     to: "",
     noticedBy: ["test/unit/server/lifecycle_test.ts"],
   },

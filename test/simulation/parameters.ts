@@ -140,7 +140,7 @@ export interface Parameters {
   readonly ownKeys: readonly OwnKeys[];
 }
 
-type OwnKeys = Readonly<Record<string, number>>;
+type OwnKeys = Readonly<Record<string, number | string>>;
 
 /** Changes to what the seed says. */
 export type ParameterChanges = Partial<Omit<Parameters, "seed">>;

@@ -45,11 +45,11 @@ export const ensembleKeys = {
   }),
   leaderServes: defineSetting(yesOrNo("no"), {
     default: true,
-    about: "with `no`, the leader serves no clients",
+    about: "with `no`, the leader serves no clients, unless it was the only member when it began to lead",
   }),
   syncEnabled: defineSetting(markFileOnly(flag), {
     default: true,
-    about: "an observer writes txns to its disk",
+    about: "with `false`, an observer writes no txns to its disk, so its files are out of date",
   }),
   tcpKeepAlive: defineSetting(flag, { default: false, about: "use TCP keep-alive between servers" }),
   commitLogCount: defineSetting(decimalInteger(), {

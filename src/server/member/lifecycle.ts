@@ -6,6 +6,7 @@
  *                   │   └───────┐ │ if a leader is designated
  *             backing off ◄── leaving ◄── joining, following, leading, handing over: the role ends
  *                                     ◄── looking, backing off: the disk refuses txns of the last role
+ *                                     ◄── looking: it has won, but must first save txns that it did not log
  *
  *     at a stop:  leading, handing over ──► stopping ──► stopped        all others ──► stopped
  *
@@ -205,15 +206,18 @@ export class Lifecycle {
   }
 
   get #ineligibleReason(): IneligibleReason | null {
-    const { disk, isLogApplied, hasWrongTree, isSick } = this.#facts;
+    const { disk, isLogApplied, hasWrongTree, hasUnloggedTxns, isSick } = this.#facts;
     if (disk !== "idle" || !isLogApplied) return "disk busy";
-    if (hasWrongTree) return "wrong tree";
+    if (hasWrongTree || hasUnloggedTxns) return "wrong tree";
     if (this.#isUnreachable || this.#wasCutOff) return "unreachable";
     return isSick ? "sick" : null;
   }
 
   #join(leader: ServerId, effect: Effect): Effect[] {
     const leads = leader === this.#settings.self;
+    if (leads && this.#facts.hasUnloggedTxns) {
+      return [{ kind: "save tree" }, ...this.#leave("its txn log has a gap", null)];
+    }
     this.#hasRefusedTxns = false;
     return this.#enter({ name: "joining", leads, sinceMs: this.#facts.nowMs }, effect);
   }

@@ -46,6 +46,8 @@ export type Effect =
   | { readonly kind: "leave"; readonly reason: string; readonly dropsClients?: true }
   /** Makes the tree equal to the log (ZOOKEEPER-2845, -4712). */
   | { readonly kind: "apply log" }
+  /** Replaces the files with a snapshot of the tree. The disk is "replacing" until that ends. */
+  | { readonly kind: "save tree" }
   /** Begins a hand-over. The event "port probed" follows. */
   | { readonly kind: "probe port"; readonly server: ServerId; readonly reason: string }
   | { readonly kind: "propose no-op" }
@@ -67,6 +69,8 @@ export interface Facts {
   readonly isLogApplied: boolean;
   /** The tree differs from that of the last leader, and no snapshot has replaced it yet. */
   readonly hasWrongTree: boolean;
+  /** The tree has txns that this server did not log as an observer. */
+  readonly hasUnloggedTxns: boolean;
   readonly isSick: boolean;
   readonly isObserver: boolean;
 

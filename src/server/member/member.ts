@@ -1,7 +1,7 @@
 import { describeElection } from "../../admin/election_text.ts";
 import { assert } from "../../base/assert.ts";
 import type { EnsembleStatus, LeadershipActions } from "../../admin/status_view.ts";
-import type { DiskError } from "../../base/disk.ts";
+import { DiskError } from "../../base/disk.ts";
 import type { LogFields } from "../../base/log.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import { Heartbeat, workMsOf } from "../../consensus/heartbeat.ts";
@@ -213,6 +213,8 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       case "apply log":
         this.applyLog();
         return this.#check();
+      case "save tree":
+        return this.#saveTree();
       case "probe port":
         logger.info("Handing over leadership", { to: effect.server, reason: effect.reason });
         return void this.#probePort(effect.server);
@@ -330,6 +332,19 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     peer.start();
   }
 
+  /** Gives the files the txns that only the tree has, in the same way as a leader's snapshot would. */
+  #saveTree(): void {
+    const { database, world: { logger } } = this.core;
+    logger.info("This server was elected, but its txn log has a gap, so it writes a snapshot first");
+    this.readOnly.end();
+    database.replaceWithLeaderTree({ data: database.summary, replaces: false }, (error) => {
+      if (error === null) return;
+      if (!(error instanceof DiskError)) return this.onFatal(error);
+      database.onSyncFailed(error);
+      this.onDiskFailed(true);
+    });
+  }
+
   #makeLeader(): LeaderPeer {
     const { core, members, reconfiguration, options: { ensemble } } = this;
     const leader: LeaderPeer = new LeaderPeer({
@@ -356,17 +371,18 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const { learnerParts, options: { self, ensemble } } = this;
     const { hasVouched, withholdsData, demand } = this.#election;
     const isObserver = state === "OBSERVING";
+    const isLogged = !this.#isObserver || !isObserver || ensemble.observerSync;
     const hasHeartbeats = ensemble.silentLeaderMs > 0;
     return new FollowerPeer({
       ...learnerParts,
       leader,
       isObserver,
-      isLogged: !this.#isObserver || !isObserver || ensemble.observerSync,
+      isLogged,
       data: demand,
       features: LearnerFeature.handOver |
         (hasHeartbeats ? LearnerFeature.heartbeats | LearnerFeature.earlyHeartbeats : 0) |
         (ensemble.preferredLeaders.includes(self) ? LearnerFeature.isPreferred : 0),
-      wantsSnapshot: learnerParts.wantsSnapshot || withholdsData,
+      wantsSnapshot: learnerParts.wantsSnapshot || withholdsData || (isLogged && this.hasUnloggedTxns),
       hasVouched,
       addresses: this.members.find(leader)?.addresses ?? [],
       connectLimitTicks: ensemble.connectLimitTicks,
@@ -418,7 +434,8 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onEstablished();
     hub.clients.load();
-    this.#serve(role, ensemble.leaderServes);
+    // The only member always serves. Otherwise no client could even add another member.
+    this.#serve(role, ensemble.leaderServes || this.members.committed.servers.length === 1);
     const { victory } = this.#election;
     if (victory !== undefined) world.logger.info(describeElection(victory));
     world.logger.info("Now leading", { epoch, zxid: `0x${zxidToHex(tree.lastProcessedZxid)}` });

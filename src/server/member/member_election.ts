@@ -28,6 +28,8 @@ type Data = Pick<
 export interface MemberElectionHost {
   /** True if this server's tree is unusable, so it asks its next leader for a snapshot. */
   readonly wantsSnapshot: boolean;
+  /** True if this server asks for a snapshot because its log has a gap. */
+  readonly hasUnloggedTxns: boolean;
   /** True if this server leads, and has not heard from a quorum for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
   /** True if this server's last attempt to join timed out, and the present leader does not answer either. */
@@ -150,7 +152,8 @@ export class MemberElection {
    */
   get hasVouched(): boolean {
     const { election } = this.#voter;
-    return election.hasVouched && (!this.#host.wantsSnapshot || !election.wasCandidate);
+    const hidesZxid = this.#host.wantsSnapshot || this.#host.hasUnloggedTxns;
+    return election.hasVouched && (!hidesZxid || !election.wasCandidate);
   }
 
   /** See {@link Voter.runsZoon}. */

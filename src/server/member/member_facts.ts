@@ -11,6 +11,7 @@ export function collectFacts(member: Replica, election: MemberElection): Facts {
     isDiskQueueFull: member.isDiskQueueFull,
     isLogApplied: member.peer === null && !database.hasLostTxns,
     hasWrongTree: member.wantsSnapshot,
+    hasUnloggedTxns: member.hasUnloggedTxns,
     isSick: sickness.status !== undefined,
     isObserver: member.members.own?.observer === true,
     ackWaitMs: learner?.ackWaitMs ?? 0,

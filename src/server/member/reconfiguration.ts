@@ -36,6 +36,7 @@ export interface ReconfigurationOptions {
  * gives up its role in these cases:
  *
  * - A leader has no vote any more, or its quorum port has moved. It designates the next leader.
+ * - A leader with `leaderServes=no` becomes the only member. It leads again at once, and then serves clients.
  * - A follower or observer gets another leader, or gets or loses its vote.
  */
 export class Reconfiguration implements LeaderMembership, FollowerMembership {
@@ -154,14 +155,20 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   onReconfigCommitted(): ServerId {
+    const { self, ensemble } = this.#options;
     const before = this.#members.own;
+    const hadOthers = this.#members.committed.servers.length > 1;
     this.#commit(this.#members.lastSeen);
     const own = this.#members.own;
     if (own === undefined || own.observer || before === undefined) return this.#handOver();
-    if (haveSameQuorumAddresses(before, own)) return this.#options.self;
+    if (!ensemble.leaderServes && hadOthers && this.#members.committed.servers.length === 1) {
+      this.#host.scheduleEnd("this server is now the only member, and must serve clients", { leader: self });
+      return self;
+    }
+    if (haveSameQuorumAddresses(before, own)) return self;
     if (!mayBeSameQuorumAddresses(before, own)) return this.#handOver();
     void this.#stepDownIfMoved(before, own);
-    return this.#options.self;
+    return self;
   }
 
   /**

@@ -111,6 +111,15 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     return this.core.database.log.waitingBytes > this.core.budget.logQueueBytesMax;
   }
 
+  /**
+   * True if this server has no role, and its tree has txns that it did not log as an observer
+   * (`syncEnabled=false`). It must not log again before it has a snapshot, or its log would have a gap.
+   */
+  get hasUnloggedTxns(): boolean {
+    const { tree, database: { log } } = this.core;
+    return !this.options.ensemble.observerSync && this.peer === null && tree.lastProcessedZxid > log.lastZxid;
+  }
+
   /** True in the broadcast phase. */
   get isServing(): boolean {
     return this.peer !== null && this.peer.role !== null;

@@ -59,6 +59,8 @@ import { handOvers } from "./hand_overs.ts";
 import { joinerAhead, joinersMayHaveCommitted } from "./joiners_ahead.ts";
 import { joinersNeeded } from "./joiners_needed.ts";
 import { observerHelps } from "./observer_helps.ts";
+import { onlyMemberServes } from "./only_member_serves.ts";
+import { promotedObservers } from "./promoted_observer.ts";
 import { powerFailsDuringChanges } from "./power_fails_during_changes.ts";
 import { newerThanItsLeader } from "./newer_than_its_leader.ts";
 import { quorumLostItsData } from "./quorum_lost_its_data.ts";
@@ -158,6 +160,8 @@ export const scenarios: readonly Scenario[] = [
   fullDiskHeals,
   membersInTheData,
   observerHelps,
+  onlyMemberServes,
+  ...promotedObservers,
   powerFailsDuringChanges,
   newerThanItsLeader,
   observerWithoutEpoch,

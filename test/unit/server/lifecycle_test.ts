@@ -25,6 +25,7 @@ const healthy: Omit<Facts, "nowMs"> = {
   isDiskQueueFull: false,
   isLogApplied: true,
   hasWrongTree: false,
+  hasUnloggedTxns: false,
   isSick: false,
   isObserver: false,
   ackWaitMs: 0,
@@ -72,6 +73,9 @@ const table: [title: string, state: Step[], event: Step, nextStateAndEffects: st
   ["a leader is elected", looking, { kind: "elected", leader: 2 }, "joining; join elected"],
   ["a sick server is ineligible", looking, { ...check, isSick: true }, "looking; set eligibility sick"],
   ["so is a wrong tree", looking, { ...check, hasWrongTree: true }, "looking; set eligibility wrong tree"],
+  ["so is a log with a gap", looking, { ...check, hasUnloggedTxns: true }, "looking; set eligibility wrong tree"],
+  ["it wins with such a log", looking, { kind: "elected", leader: 1, hasUnloggedTxns: true }, "leaving; save tree; leave"],
+  ["it is designated with such a log", leavingFor(1), { ...check, hasUnloggedTxns: true }, "leaving; save tree; leave"],
   ["there is no role to end", looking, end, "looking"],
   ["the disk refuses applied txns late", looking, { ...end, isLogApplied: false }, "leaving; leave"],
 

@@ -11,6 +11,7 @@ import { runNow } from "../../../src/storage/disk_work.ts";
 
 const host: MemberElectionHost = {
   wantsSnapshot: false,
+  hasUnloggedTxns: false,
   hasQuorumTimedOut: false,
   isLeaderOverdue: false,
   onElected: () => {},
