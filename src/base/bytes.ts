@@ -23,7 +23,10 @@ export function encodeBase64(bytes: Uint8Array): string {
 /** @returns The decoded bytes; an empty array if the text is not valid base64. */
 export function decodeBase64(text: string): Uint8Array {
   try {
-    return Uint8Array.from(atob(text.replace(/\s+/g, "")), (char) => char.charCodeAt(0));
+    const binary = atob(text.replace(/\s+/g, ""));
+    const bytes = new Uint8Array(binary.length);
+    for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+    return bytes;
   } catch {
     return new Uint8Array();
   }

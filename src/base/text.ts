@@ -54,7 +54,10 @@ export function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le
 /** Decodes ISO-8859-1. (TextDecoder would use windows-1252, which differs from 0x80 to 0x9f.) */
 export function decodeLatin1(bytes: Uint8Array): string {
   let text = "";
-  for (const byte of bytes) text += String.fromCharCode(byte);
+  // A call can take only a limited number of arguments.
+  for (let at = 0; at < bytes.length; at += 8192) {
+    text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192));
+  }
   return text;
 }
 
