@@ -16,7 +16,6 @@ import { connectFrame } from "../wire/frames.ts";
 
 const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const tls = { ca: pem("ca.pem"), cert: pem("client.pem"), key: pem("client.pem") };
-const triesMax = 3;
 
 /** Starts a server whose only port for clients requires TLS and a certificate. */
 async function startSecure(flags: string[] = []) {
@@ -54,26 +53,17 @@ async function countRepliesAmidHandshakes(zk: ZooKeeper, port: number): Promise<
   let handshakes = 0;
   /** How many handshakes were over at each reply. */
   const replies: number[] = [];
-  const sockets: Bun.Socket[] = [];
-  // On a busy machine, the server may end a handshake after its 10 s. That client tries again.
-  for (let tries = 0; tries < triesMax && sockets.length < clients; tries++) {
-    const crowd = Promise.all(Array.from({ length: clients - sockets.length }, async () => {
-      const socket = await openSession(port, () => handshakes++);
-      if (socket !== null) sockets.push(socket);
-    }));
-    while (Bun.peek.status(crowd) === "pending") {
-      await zk.exists("/");
-      replies.push(handshakes);
-    }
-    await crowd;
+  const crowd = Promise.all(Array.from({ length: clients }, () => openSession(port, () => handshakes++)));
+  while (Bun.peek.status(crowd) === "pending") {
+    await zk.exists("/");
+    replies.push(handshakes);
   }
-  expect(sockets.length, `clients that got in within ${triesMax} tries`).toBe(clients);
-  for (const socket of sockets) socket.terminate();
+  for (const socket of await crowd) socket.terminate();
   return new Set(replies.filter((count) => count > 0 && count < clients)).size;
 }
 
-/** @returns Null if the connection ends before the server has answered the request for a session. */
-function openSession(port: number, onHandshake: () => void): Promise<Bun.Socket | null> {
+/** @throws {Error} If the connection ends before the server has answered the request for a session. */
+function openSession(port: number, onHandshake: () => void): Promise<Bun.Socket> {
   return new Promise((done, fail) => {
     const socket = {
       handshake(raw: Bun.Socket) {
@@ -81,7 +71,7 @@ function openSession(port: number, onHandshake: () => void): Promise<Bun.Socket 
         raw.write(connectFrame());
       },
       data: (raw: Bun.Socket) => done(raw),
-      close: () => done(null),
+      close: () => fail(new Error("The server has closed the connection")),
       connectError: (_raw: Bun.Socket, error: Error) => fail(error),
     };
     Bun.connect({ hostname: "127.0.0.1", port, tls, socket }).catch(fail);

@@ -14,7 +14,7 @@ const ofLogins = [
   ...unit("auth", "protocol/sasl"),
   ...unitFiles("serving/client_login", "serving/client_hub"),
 ];
-const ofTls = ioTests("trust_anchors", "tls_clients", "tls_gate", "peer_tls", "unusual_peers");
+const ofTls = ioTests("trust_anchors", "tls_clients", "tls_gate", "tls_upgrade", "peer_tls", "unusual_peers");
 const flagTables = e2e("client_flags", "data_flags", "server_flags");
 const ofShell = e2e("shell_subtree", "shell_slips", "shell", "shell_script", "import", "plan_properties");
 const ofData = e2e("offline_tools", "look_back", "backup");

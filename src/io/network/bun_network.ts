@@ -170,7 +170,11 @@ function listenOn(
       port,
     });
   }
-  return { address: normalizeAddress(address), port: server.port, close: () => server.stop() };
+  const close = () => {
+    server.stop();
+    gate?.close();
+  };
+  return { address: normalizeAddress(address), port: server.port, close };
 }
 
 /** SO_REUSEPORT, which Bun's socket types omit. */

@@ -1,10 +1,10 @@
 import { isIP } from "node:net";
 import { describeBug } from "../../base/assert.ts";
 import type { PeerCertificate } from "../../base/network.ts";
-import { type RawSocket, socketHandlers } from "../network/bun_socket.ts";
+import type { RawSocket } from "../network/bun_socket.ts";
 import type { FailedHandshakes } from "./failed_handshakes.ts";
 import type { Dialled, PeerNames } from "./peer_names.ts";
-import { makePendingSocketHandlers, readPeerCertificate, upgradeToTls } from "./tls_gate.ts";
+import { makePendingSocketHandlers, readPeerCertificate, upgradeToTls } from "./tls_upgrade.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
 import { judgeSafely, makeVerdict } from "./verdict.ts";
 
@@ -40,7 +40,7 @@ export function dialSecurely(
     end.failed(reason);
     socket.terminate();
   };
-  const onHandshake = (tls: RawSocket, _success: boolean, error: Error | null) => {
+  const onHandshake = (tls: RawSocket, error: Error | null) => {
     const { problem, certificate } = judgeSafely(() => {
       const shown = readPeerCertificate(tls);
       if (shown === undefined) return { problem: noHandshake };
@@ -64,8 +64,7 @@ export function dialSecurely(
         rejectUnauthorized: false,
       },
       data: makePendingSocketHandlers(() => {}, () => fail(noHandshake)),
-      socket: { ...socketHandlers, handshake: onHandshake },
-    });
+    }, onHandshake);
   } catch (error) {
     fail(describeBug(error));
   }

@@ -1,16 +1,26 @@
 import { logTexts } from "../../admin/log_texts.ts";
 import { describeBug } from "../../base/assert.ts";
+import { concatBytes } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log.ts";
 import type { HandshakeCounts, Socket, SocketEvents, TlsUse } from "../../base/network.ts";
 import { isProbe } from "../../protocol/port_probe.ts";
 import { normalizeAddress } from "../network/address.ts";
-import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "../network/bun_socket.ts";
+import { BunSocket, type RawSocket } from "../network/bun_socket.ts";
 import type { Resolve } from "./certificate_names.ts";
 import { EarlyInput } from "./early_input.ts";
 import type { FailedHandshakes } from "./failed_handshakes.ts";
 import type { PeerNames } from "./peer_names.ts";
 import { PendingHandshakes } from "./pending_handshakes.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
+import {
+  cancelHello,
+  dropHellos,
+  makePendingSocketHandlers,
+  queueHello,
+  readPeerCertificate,
+  upgradeToTls,
+  type WaitingHello,
+} from "./tls_upgrade.ts";
 import { judgeSafely, makeVerdict, type Verdict } from "./verdict.ts";
 
 /** The other side must finish its handshake in this time, in ms. */
@@ -25,32 +35,8 @@ const peerHandshakesMax = 256;
 const logEveryMs = 1000;
 /** The first byte of a TLS connection: a handshake record. */
 const handshakeRecord = 0x16;
-
-/** A method of Bun's sockets that node:tls uses, and Bun's types leave out. */
-interface Upgradable {
-  upgradeTLS(options: object): readonly [raw: RawSocket, tls: RawSocket];
-}
-
-interface TlsUpgrade {
-  readonly tls: object;
-  readonly isServer?: true;
-  /** Bytes that were received from the peer before the upgrade. */
-  readonly initialData?: Uint8Array;
-  /** Receives the events of the new socket. */
-  readonly data: RawEvents;
-  readonly socket: object;
-}
-
-/**
- * Makes a connection speak TLS.
- *
- * @returns The socket with the decrypted bytes. The events of the raw one are ignored from now on.
- */
-export function upgradeToTls(raw: RawSocket, options: TlsUpgrade): RawSocket {
-  raw.data = ignored;
-  const [, tls] = (raw as unknown as Upgradable).upgradeTLS(options);
-  return tls;
-}
+/** A waiting connection may have sent this much. A hello with post-quantum keys has about 2 kB. */
+const helloBytesMax = 32 * 1024;
 
 /** The TLS settings of a network's listening ports. */
 export interface TlsPorts {
@@ -75,8 +61,10 @@ export interface TlsGateOptions extends TlsPorts {
  * Takes the connections of a port with TLS:
  *
  * 1. The first byte shows whether the peer speaks TLS. If not, it is refused, unless TLS is optional.
- * 2. After the handshake, the peer's certificate is checked. What the peer sends meanwhile has to wait.
- * 3. Only then the server gets the connection (`accept`).
+ * 2. Its hello waits in the queue (`hello_queue.ts`). The socket is still read, so that a peer that has left
+ *    costs no signature.
+ * 3. After the handshake, the peer's certificate is checked. What the peer sends meanwhile has to wait.
+ * 4. Only then the server gets the connection (`accept`).
  */
 export class TlsGate {
   readonly #options: TlsGateOptions;
@@ -99,9 +87,11 @@ export class TlsGate {
     const address = normalizeAddress(remoteAddress);
     if (!this.#hasRoom(address)) return void raw.terminate();
     counts.pending++;
+    let hello: WaitingHello | null = null;
     let tls: RawSocket | null = null;
     const done = () => {
       if (this.#pending.delete(handshake)) counts.pending--;
+      if (hello !== null) cancelHello(this, hello);
       clearTimeout(timer);
     };
     /** True for a probe by a `zoon` command that has no certificate, and once a failure has been reported. */
@@ -128,7 +118,7 @@ export class TlsGate {
     // A health check disconnects without sending anything. Close the socket, or it would stay half open.
     raw.data = makePendingSocketHandlers((bytes) => {
       isQuiet = isProbe(bytes);
-      if (bytes[0] === handshakeRecord) return beginTls(bytes);
+      if (bytes[0] === handshakeRecord) return waitInQueue(bytes);
       if (use !== "required") {
         done();
         return BunSocket.open(raw, address, port, accept).onRawData(bytes);
@@ -139,16 +129,26 @@ export class TlsGate {
       raw.shutdown();
     }, close);
 
+    const onEnd = () =>
+      refuse(
+        peers === undefined
+          ? "the connection closed during the handshake"
+          : "the other server ended the handshake: its log says why",
+      );
+    const waitInQueue = (first: Uint8Array) => {
+      let received: Uint8Array = new Uint8Array();
+      queueHello(this, hello = { begin: () => beginTls(received), drop: close });
+      raw.data = makePendingSocketHandlers((bytes) => {
+        received = concatBytes([received, bytes]);
+        if (received.length > helloBytesMax) refuse(`its hello has more than ${helloBytesMax} bytes`);
+      }, onEnd);
+      raw.data.onRawData(first);
+    };
+
     const beginTls = (initialData: Uint8Array) => {
-      const onEnd = () =>
-        refuse(
-          peers === undefined
-            ? "the connection closed during the handshake"
-            : "the other server ended the handshake: its log says why",
-        );
       const early = new EarlyInput(() => tls!);
       const waiting = makePendingSocketHandlers((bytes) => early.onData(bytes), onEnd);
-      const onHandshake = (socket: RawSocket, _success: boolean, error: NodeJS.ErrnoException | null) => {
+      const onHandshake = (socket: RawSocket, error: NodeJS.ErrnoException | null) => {
         if (error?.code === "ECONNRESET") return onEnd();
         const obey = ({ problem, certificate }: Verdict) => {
           if (!this.#pending.has(handshake)) return;
@@ -181,17 +181,17 @@ export class TlsGate {
         else obey(verdict);
       };
       try {
-        tls = upgradeToTls(raw, {
-          tls: identity.options,
-          isServer: true,
-          initialData,
-          data: waiting,
-          socket: { ...socketHandlers, handshake: onHandshake },
-        });
+        const options = { tls: identity.options, isServer: true, initialData, data: waiting } as const;
+        tls = upgradeToTls(raw, options, onHandshake);
       } catch (error) {
         refuse(describeBug(error), true);
       }
     };
+  }
+
+  /** Closes the connections whose hellos are waiting. Call it when the port closes. */
+  close(): void {
+    dropHellos(this);
   }
 
   /**
@@ -228,21 +228,4 @@ export class TlsGate {
       { address, reason, ...more },
     );
   }
-}
-
-/** @returns The certificate of the other side, in DER. */
-export function readPeerCertificate(socket: RawSocket): Uint8Array | undefined {
-  const certificate = (socket as unknown as { getPeerX509Certificate(): { raw: Uint8Array } | undefined })
-    .getPeerX509Certificate();
-  return certificate === undefined ? undefined : new Uint8Array(certificate.raw);
-}
-
-const ignored: RawEvents = { onRawData() {}, onRawDrain() {}, onRawEnd() {}, onRawClose() {} };
-
-/** Receives the events of a connection that the server has not accepted yet. */
-export function makePendingSocketHandlers(
-  onRawData: (bytes: Uint8Array) => void,
-  onEnd: () => void,
-): RawEvents {
-  return { onRawData, onRawDrain() {}, onRawEnd: onEnd, onRawClose: onEnd };
 }
