@@ -3,8 +3,8 @@
  * each core. On two cores, two calls that hang would stop all others.
  *
  * So a server makes the pool larger than the number of calls that it can have in flight: 16 lookups, one
- * write of log lines, and one call for each of a dozen queues of file work. A thread starts only when it is
- * needed.
+ * write of log lines, one call for each of a dozen queues of file work, and one for each port's TLS files. A
+ * thread starts only when it is needed.
  */
 import { setLibcVariable } from "./libc.ts";
 

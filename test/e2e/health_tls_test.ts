@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
 import { formatZooCfg, startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { writeKeyStore } from "../kit/tls_crowd.ts";
 import { locateStore } from "../kit/tls_stores.ts";
 import { until } from "../kit/wait.ts";
 import { runZoon } from "../kit/zoon.ts";
@@ -123,6 +124,18 @@ test.each(["TLSv1.2", "TLSv1.3"])(
     expect(await run("health", "--ready", ...patient)).toEqual({ code: 1, out: "", err });
   },
 );
+
+test("with TLS 1.2 and a P-521 key, a server is healthy, and serves the shell", async () => {
+  const store = writeKeyStore(makeTempPath(), "P-521");
+  const { run, port } = await startSecureServer("localhost", () => ({
+    "ssl.enabledProtocols": "TLSv1.2",
+    "ssl.keyStore.location": store,
+    "ssl.trustStore.location": store,
+  }));
+  expect(await run("health", ...patient)).toEqual({ code: 0, out: "leader\n", err: "" });
+  expect(await run("shell", "-s", `127.0.0.1:${port}`, "--ca", store, "--cert", store, "ls", "/"))
+    .toEqual({ code: 0, out: "[zookeeper]\n", err: "" });
+});
 
 test("a server whose cipher suites do not fit its key is unhealthy", async () => {
   const { run } = await startSecureServer("localhost", () => ({

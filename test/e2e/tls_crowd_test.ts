@@ -1,6 +1,6 @@
 /**
- * A server while a crowd waits for its signatures. They take seconds with this key, so anything that is served
- * in its turn comes before most of the crowd.
+ * A server while a crowd waits for its signatures. They take seconds with this key, so anything that is
+ * served in its turn comes before most of the crowd.
  */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";

@@ -3,6 +3,14 @@
  * (`sslQuorum`), and afterwards.
  */
 import { expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { freePort } from "../../src/local_ensemble/free_port.ts";
+import { hasIpv6 } from "../kit/ipv6.ts";
+import { startServer } from "../kit/server.ts";
+import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { writeKeyStore } from "../kit/tls_crowd.ts";
+import { runZoon } from "../kit/zoon.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { withEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
@@ -44,4 +52,41 @@ test("servers with TLS, without, and with both understand each other", async () 
       expect(await servers.member(1).mode()).toBeUndefined();
     },
   );
+});
+
+// Java closes a connection that has an IPv6 address as its server name (SNI).
+test.skipIf(!hasIpv6)("a member and the bench reach Apache by TLS at an IPv6 address", async () => {
+  const store = writeKeyStore(makeTempPath("store.pem"), "P-256");
+  const [securePort, ...ports] = await Promise.all(Array.from({ length: 5 }, freePort));
+  const start = (id: number, flavor: "zoon" | "apache-3.10", own: Record<string, string> = {}) => {
+    const dataDir = makeTempDir();
+    writeFileSync(join(dataDir, "myid"), `${id}\n`);
+    const cfg = {
+      initLimit: "30",
+      syncLimit: "30",
+      "server.1": `[::1]:${ports[0]}:${ports[1]}`,
+      "server.2": `[::1]:${ports[2]}:${ports[3]}`,
+      sslQuorum: "true",
+      "ssl.quorum.keyStore.location": store,
+      "ssl.quorum.trustStore.location": store,
+      ...own,
+    };
+    const properties = flavor === "zoon" ? undefined : { "java.net.preferIPv4Stack": "false" };
+    return startServer({ flavor, dataDir, cfg, properties });
+  };
+  // The server with the higher id dials.
+  const servers = await Promise.all([
+    start(1, "apache-3.10", {
+      serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
+      secureClientPort: String(securePort),
+      secureClientPortAddress: "::1",
+      "ssl.keyStore.location": store,
+      "ssl.trustStore.location": store,
+    }),
+    start(2, "zoon"),
+  ]);
+  const flags = ["-s", `[::1]:${securePort}`, "--ca", store, "--cert", store];
+  const load = ["--connections", "1", "--keys", "1", "--duration", "200ms"];
+  expect(await runZoon(["bench", ...flags, ...load])).toMatchObject({ code: 0 });
+  await Promise.all(servers.map((server) => server.kill()));
 });

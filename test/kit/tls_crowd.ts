@@ -8,18 +8,19 @@ import { alternativeNames, buildCertificate, commonName, ipAddress } from "./raw
 
 const keyMakers = {
   "P-256": () => generateKeyPairSync("ec", { namedCurve: "P-256" }),
+  "P-521": () => generateKeyPairSync("ec", { namedCurve: "P-521" }),
   "RSA-2048": () => generateKeyPairSync("rsa", { modulusLength: 2048 }),
   "RSA-4096": () => generateKeyPairSync("rsa", { modulusLength: 4096 }),
 };
 
 export type KeyKind = keyof typeof keyMakers;
 
-/** Writes a key and its self-signed certificate for 127.0.0.1. The file also serves as a trust store. */
+/** Writes a key and its self-signed certificate for loopback. The file also serves as a trust store. */
 export function writeKeyStore(path: string, kind: KeyKind): string {
   const { key, cert } = buildCertificate({
     subject: commonName(kind),
     keys: keyMakers[kind](),
-    extensions: [alternativeNames(ipAddress(127, 0, 0, 1))],
+    extensions: [alternativeNames(ipAddress(127, 0, 0, 1), ipAddress(...Array(15).fill(0), 1))],
   });
   writeFileSync(path, key + cert);
   return path;

@@ -89,3 +89,12 @@ export function listDnsNames(certificate: X509Certificate): string[] {
   if (alternatives === "") return [...subject.matchAll(/^CN=(.+)$/gm)].map(([, name]) => name);
   return [...alternatives.matchAll(/(?:^|, )DNS:([^,"]+)/g)].map(([, name]) => name);
 }
+
+/**
+ * @param host A host name or an address, also in the brackets of a URL.
+ * @returns The name by which the other side may choose its certificate (SNI); "" sends none. An address is
+ *   not allowed there, and Java closes the connection for one of IPv6. Without a name, Bun would send it.
+ */
+export function toServerName(host: string): string {
+  return isIP(host.replace(/^\[|\]$/g, "")) === 0 ? host : "";
+}

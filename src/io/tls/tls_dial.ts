@@ -1,7 +1,7 @@
-import { isIP } from "node:net";
 import { describeBug } from "../../base/assert.ts";
 import type { PeerCertificate } from "../../base/network.ts";
 import type { RawSocket } from "../network/bun_socket.ts";
+import { toServerName } from "./certificate_names.ts";
 import type { FailedHandshakes } from "./failed_handshakes.ts";
 import type { Dialled, PeerNames } from "./peer_names.ts";
 import { makePendingSocketHandlers, readPeerCertificate, upgradeToTls } from "./tls_upgrade.ts";
@@ -57,12 +57,7 @@ export function dialSecurely(
   };
   try {
     socket = upgradeToTls(raw, {
-      tls: {
-        ...identity.options,
-        // The other server may choose its certificate by this name (SNI). An IP address is not allowed here.
-        ...(isIP(host) === 0 ? { serverName: host } : {}),
-        rejectUnauthorized: false,
-      },
+      tls: { ...identity.options, serverName: toServerName(host), rejectUnauthorized: false },
       data: makePendingSocketHandlers(() => {}, () => fail(noHandshake)),
     }, onHandshake);
   } catch (error) {

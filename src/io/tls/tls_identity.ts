@@ -1,10 +1,9 @@
 import { constants, X509Certificate } from "node:crypto";
-import { statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import type { Logger } from "../../base/log.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import { type DialStores, isTls13Suite, type TlsSettings } from "../../config/tls_config.ts";
-import { toOpenSslCipherName } from "../../tls/cipher_suites.ts";
+import { offeredCurves, toOpenSslCipherName } from "../../tls/cipher_suites.ts";
 import { describeTlsError, isAboutPeerCertificate } from "../../tls/library_error.ts";
 import { hasAuthorityKeyId } from "../../tls/certificate.ts";
 import { isRevoked, readRevocationLists, type RevocationList } from "../../tls/revocation_list.ts";
@@ -22,6 +21,7 @@ import {
 import { type CertificateUse, listCertificateEndings } from "./certificate_endings.ts";
 import { chooseKey } from "./choose_key.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
+import { FileStamps } from "./file_stamps.ts";
 import { findSharedNames, sharedNameProblem } from "./shared_names.ts";
 import type { CertificateWithSigners } from "./signers.ts";
 import { makeFileError, openStore, openTrustStore, parseFile, useFileOrThrow } from "./store_files.ts";
@@ -56,7 +56,9 @@ export class TlsIdentity {
   readonly #logger: Logger;
   readonly #use: CertificateUse;
   #options: TlsOptions;
+  readonly #stamps: FileStamps;
   #seen: string;
+  /** When the files were last checked; Infinity while the timer waits for their stamp. */
   #lookedMs = performance.now();
   /** When to choose a key from the store again; Infinity if the store has only one. */
   #keyUntilMs = Infinity;
@@ -92,9 +94,15 @@ export class TlsIdentity {
     this.#expiry = expiry;
     this.#config = config;
     this.#logger = logger;
-    this.#seen = this.#readFileStamps();
+    const stores = [config.keyStore, config.trustStore, use.checkedWith];
+    this.#stamps = new FileStamps([
+      ...stores.flatMap((store) => [store?.path, store?.passwordPath]),
+      config.revokedPath,
+    ]);
+    this.#seen = this.#stamps.readSync();
     this.#options = this.#load();
-    setInterval(() => this.options, config.revokedPath === undefined ? idleLookMs : revokedLookMs).unref();
+    setInterval(() => this.#lookInBackground(), config.revokedPath === undefined ? idleLookMs : revokedLookMs)
+      .unref();
   }
 
   /** From now on, closes the connection when the certificate of its peer is revoked. */
@@ -124,12 +132,21 @@ export class TlsIdentity {
 
   /** Options for the next connection. */
   get options(): TlsOptions {
-    const nowMs = performance.now();
-    if (nowMs - this.#lookedMs < lookEveryMs) return this.#options;
-    this.#lookedMs = nowMs;
+    if (performance.now() - this.#lookedMs >= lookEveryMs) this.#reloadIfChanged(this.#stamps.readSync());
+    return this.#options;
+  }
+
+  /** The files may lie on a share that hangs. Until it answers, no connection looks at them either. */
+  async #lookInBackground(): Promise<void> {
+    if (this.#lookedMs === Infinity) return;
+    this.#lookedMs = Infinity;
+    this.#reloadIfChanged(await this.#stamps.read());
+  }
+
+  #reloadIfChanged(stamp: string): void {
+    this.#lookedMs = performance.now();
     this.#expiry.check();
-    const stamp = this.#readFileStamps();
-    if (stamp === this.#seen && Date.now() < this.#keyUntilMs) return this.#options;
+    if (stamp === this.#seen && Date.now() < this.#keyUntilMs) return;
     this.#seen = stamp;
     try {
       this.#options = this.#load();
@@ -140,7 +157,6 @@ export class TlsIdentity {
         error: (error as Error).message,
       });
     }
-    return this.#options;
   }
 
   /**
@@ -212,6 +228,7 @@ export class TlsIdentity {
         ...(revoked.length === 0 ? {} : { crl: revoked.map(({ pem }) => pem) }),
         // A resumed session skips the check of the certificate, which may have expired meanwhile.
         secureOptions: constants.SSL_OP_NO_TICKET,
+        ecdhCurve: offeredCurves,
         minVersion: versions[0],
         maxVersion: versions[versions.length - 1],
         ...(ciphers === "" ? {} : { ciphers }),
@@ -257,23 +274,6 @@ export class TlsIdentity {
       path: this.#config.trustStore!.path,
       issuer: formatIssuer(own),
     });
-  }
-
-  /** @returns Inode, modification time and size of all files: it changes when a file does. */
-  #readFileStamps(): string {
-    const { keyStore, trustStore, revokedPath } = this.#config;
-    const stores = [keyStore, trustStore, this.#use.checkedWith].flatMap((
-      store,
-    ) => [store?.path, store?.passwordPath]);
-    return [...stores, revokedPath].filter((path) => path !== undefined).map((path) => {
-      try {
-        const { ino, mtimeMs, size } = statSync(path);
-        return `${ino} ${mtimeMs} ${size}`;
-      } catch {
-        // Loading the file reports the cause.
-        return "";
-      }
-    }).join();
   }
 }
 

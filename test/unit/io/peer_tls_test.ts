@@ -1,7 +1,7 @@
 /** The network between servers that speak TLS to each other, with the stores of `test/unit/tls/stores`. */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { afterEach, describe, expect, mock, spyOn, test } from "bun:test";
+import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import type { LogFields } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import type { Listener, Network, Socket } from "../../../src/base/network.ts";
@@ -12,7 +12,6 @@ import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.t
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { prepareTlsPeerNetwork } from "../../../src/io/network/peer_network.ts";
 import { PeerIdentities } from "../../../src/io/tls/peer_identities.ts";
-import { dialSecurely } from "../../../src/io/tls/tls_dial.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { until } from "../../kit/wait.ts";
@@ -361,15 +360,6 @@ describe("the names in a server's certificate", () => {
     );
   });
 });
-
-test.each([["localhost", "localhost"], ["127.0.0.1", undefined]])(
-  "a server that dials %s asks for the name %p (SNI)",
-  (host, serverName) => {
-    const upgradeTLS = mock((_options: { tls: { serverName?: string } }) => []);
-    dialSecurely({ upgradeTLS } as never, { identity: {}, host } as never, { done() {}, failed() {} });
-    expect(upgradeTLS.mock.calls[0][0].tls.serverName).toBe(serverName);
-  },
-);
 
 test("a server warns if others may refuse its own certificate", async () => {
   const found = Promise.resolve({ reason: "expired" });

@@ -4,7 +4,16 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { connect as connectTls, type ConnectionOptions } from "node:tls";
 import { X509Certificate } from "node:crypto";
-import { appendFileSync, cpSync, readFileSync, symlinkSync, unlinkSync } from "node:fs";
+import {
+  appendFileSync,
+  chmodSync,
+  chownSync,
+  cpSync,
+  readFileSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import type { LogFields } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -15,6 +24,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { socketHandlers } from "../../../src/io/network/bun_socket.ts";
 import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
+import { FileStamps } from "../../../src/io/tls/file_stamps.ts";
 import { TlsGate, type TlsGateOptions } from "../../../src/io/tls/tls_gate.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { probeName } from "../../../src/protocol/port_probe.ts";
@@ -492,6 +502,58 @@ describe("a server's certificate", () => {
       expect([1999, 2000, 3000].map(isNewAt)).toEqual([false, true, false]);
     },
   );
+
+  test.skipIf(process.platform === "win32")(
+    "is read again after chmod, and not after a change of only the ctime",
+    () => {
+      using now = spyOn(performance, "now");
+      let ms = 0;
+      now.mockImplementation(() => ms);
+      const path = join(makeTempDir(), "store.pem");
+      writeFileSync(path, pem("plain.pem"), { mode: 0o600 });
+      const identity = new TlsIdentity(configOf({ keyStore: file(path) }), silentLogger);
+      const isNewAfter = (change: () => void) => {
+        const before = identity.options;
+        change();
+        ms += 1000;
+        return identity.options !== before;
+      };
+      expect(isNewAfter(() => chmodSync(path, 0o600))).toBe(false);
+      expect(isNewAfter(() => chmodSync(path, 0o640))).toBe(true);
+      if (process.getuid!() !== 0) return;
+      expect([isNewAfter(() => chownSync(path, 1, -1)), isNewAfter(() => chownSync(path, -1, 1))]).toEqual([
+        true,
+        true,
+      ]);
+    },
+  );
+
+  test("is checked by the timer in the thread pool. While that hangs, nothing else looks at the files", async () => {
+    using now = spyOn(performance, "now");
+    now.mockReturnValue(0);
+    using intervals = spyOn(globalThis, "setInterval");
+    const path = join(makeTempDir(), "store.pem");
+    cpSync(locateStore("plain.pem"), path);
+    const identity = new TlsIdentity(configOf({ keyStore: file(path) }), silentLogger);
+    const fire = intervals.mock.calls[0][0] as () => Promise<void>;
+    const { options } = identity;
+    using blocking = spyOn(FileStamps.prototype, "readSync");
+    await fire();
+    expect(identity.options).toBe(options);
+
+    const answer = Promise.withResolvers<string>();
+    using asking = spyOn(FileStamps.prototype, "read").mockReturnValue(answer.promise);
+    const hanging = fire();
+    now.mockReturnValue(120_000);
+    await fire();
+    expect(identity.options).toBe(options);
+    answer.resolve("another stamp");
+    await hanging;
+    expect(identity.options).not.toBe(options);
+    expect([asking.mock.calls.length, blocking.mock.calls.length]).toEqual([1, 0]);
+    now.mockReturnValue(121_000);
+    expect([identity.options, blocking.mock.calls.length]).toEqual([expect.anything(), 1]);
+  });
 
   slowTest("is named in the log 30, 7 and 1 days before it expires", async () => {
     const expiresMs = Date.parse(new X509Certificate(pem("server.pem")).validTo);

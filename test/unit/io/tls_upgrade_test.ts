@@ -1,7 +1,8 @@
-/** The pace of handshakes, on real sockets. The clients speak no TLS, so that they use none of Bun's reads. */
+/** The pace of handshakes, on real sockets. Crowds speak no TLS, so that they use none of Bun's reads. */
 import { expect, spyOn, test } from "bun:test";
 import { once } from "node:events";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
+import { Duplex } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
@@ -171,31 +172,26 @@ test.each(["TLSv1.2", "TLSv1.3"] as const)(
   "with %s, a crowd is served if its hellos have 6 kB, and all its bytes come in pieces",
   async (maxVersion) => {
     const { listener, counts } = await serveEcho();
-    const proxy = createServer((from) => {
-      const to = connect({ port: listener.port, host: "127.0.0.1", noDelay: true }).on("error", () => {});
-      to.pipe(from.on("error", () => {}));
-      from.on("data", async (bytes: Buffer) => {
-        from.pause();
-        for (let at = 0; at < bytes.length; at += 500) {
-          to.write(bytes.subarray(at, at + 500));
-          await nextTurn();
-        }
-        from.resume();
-      }).on("close", () => to.destroy());
-    }).listen(0, "127.0.0.1");
-    onCleanUp(() => void proxy.close());
-    await once(proxy, "listening");
     const options = { maxVersion, ALPNProtocols: Array(24).fill("p".repeat(250)), rejectUnauthorized: false };
     expect((await makeHello(options)).length).toBeGreaterThan(6000);
     await Promise.all(Array.from({ length: 30 }, async () => {
-      const client = connectTls({
-        ...options,
-        host: "127.0.0.1",
-        port: (proxy.address() as { port: number }).port,
+      const raw = connect({ port: listener.port, host: "127.0.0.1", noDelay: true });
+      const socket = new Duplex({
+        read() {},
+        async write(bytes: Buffer, _encoding, done) {
+          const size = Math.ceil(bytes.length / 8);
+          for (let at = 0; at < bytes.length; at += size) {
+            raw.write(bytes.subarray(at, at + size));
+            await nextTurn();
+          }
+          done();
+        },
       });
+      raw.on("data", (bytes) => socket.push(bytes));
+      const client = connectTls({ ...options, socket });
       client.write("hello");
       expect(String(await once(client, "data"))).toBe("hello");
-      client.destroy();
+      raw.destroy();
     }));
     expect(counts).toEqual({ pending: 0, failed: 0, exceeded: 0 });
   },

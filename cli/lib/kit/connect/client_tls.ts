@@ -2,15 +2,15 @@
  * Reads how this process connects to servers by TLS, from the environment variables that `tls_flags.ts`
  * lists.
  */
-import { isIP } from "node:net";
 import type { TlsOptions } from "../../../../mod.ts";
 import { decodePasswordFile } from "../../../../src/base/text.ts";
 import { findIgnoredFlagTopic } from "../../../../src/config/java_topics.ts";
 import type { StoreFile, TlsConfig } from "../../../../src/config/tls_config.ts";
 import { uncheckedHost } from "../../../../src/io/network/node_network.ts";
-import { Usage } from "../../../../src/io/tls/certificate_names.ts";
+import { toServerName, Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
 import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
+import { offeredCurves } from "../../../../src/tls/cipher_suites.ts";
 import { describeTlsError } from "../../../../src/tls/library_error.ts";
 import { readStore } from "../../../../src/tls/read_store.ts";
 import { type Store, type StoredKey } from "../../../../src/tls/store.ts";
@@ -237,12 +237,11 @@ function readStoreFile(path: string, password: string): Store {
 }
 
 export function toBunTlsOptions({ ca, serverName, ...identity }: TlsOptions, host: string): Bun.TLSOptions {
-  const name = serverName ?? host;
   return {
     ...identity,
-    // Bun's types lack this option. It makes each trusted certificate a trust anchor.
-    ...{ allowPartialTrustChain: true },
+    // Bun's types lack these options. The first makes each trusted certificate a trust anchor.
+    ...{ allowPartialTrustChain: true, ecdhCurve: offeredCurves },
     ...(ca === undefined ? {} : { ca: typeof ca === "string" ? ca : [...ca] }),
-    ...(isIP(name) === 0 ? { serverName: name } : {}),
+    serverName: toServerName(serverName ?? host),
   };
 }
