@@ -23,8 +23,9 @@ async function startSecure(flags: string[] = []) {
   const lines = {
     secureClientPort: String(port),
     secureClientPortAddress: "127.0.0.1",
-    "ssl.keyStore.location": locateStore("plain.pem"),
-    "ssl.trustStore.location": locateStore("ca.pem"),
+    // Workers run in another directory, and must still find these files.
+    "ssl.keyStore.location": "plain.pem",
+    "ssl.trustStore.location": "ca.pem",
     maxClientCnxns: "0",
   };
   const cfg = makeTempPath();
@@ -32,7 +33,7 @@ async function startSecure(flags: string[] = []) {
     cfg,
     Object.entries({ dataDir: makeTempPath(), ...lines }).map(([key, value]) => `${key}=${value}\n`).join(""),
   );
-  const server = startZoon(["server", cfg, ...flags]);
+  const server = startZoon(["server", cfg, ...flags], { cwd: locateStore(".") });
   await server.line(/^ready /);
   return { server, port };
 }

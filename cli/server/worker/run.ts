@@ -1,3 +1,4 @@
+import { ConfigError } from "../../../src/config/config_error.ts";
 import { openStderrLog } from "../../../src/io/log_sink.ts";
 import { removePlace } from "../../../src/io/network/private_socket.ts";
 import { operatorSignals } from "../../../src/io/process/operator_signals.ts";
@@ -27,7 +28,13 @@ export async function runServerWorker(): Promise<void> {
   });
   const { logger: sink, drain } = openStderrLog(orders.logLevel, orders.logFormat);
   const logger = createWorkerLogger(sink, orders.index);
-  const server = serveAsWorker(orders, logger);
+  let server: ReturnType<typeof serveAsWorker>;
+  try {
+    server = serveAsWorker(orders, logger);
+  } catch (error) {
+    // A certificate may be half renewed. The main process starts another worker.
+    throw error instanceof ConfigError ? wrongUsage(`worker ${orders.index}: ${error.message}`) : error;
+  }
 
   const failure = await Promise.race([ended, server.failed]);
   if (failure instanceof Error) {

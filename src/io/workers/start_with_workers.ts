@@ -4,6 +4,7 @@ import { type RunningServer, type ServerEnvironment, startServer } from "../../s
 import { makeWorkerSupport } from "../../workers/worker_hub.ts";
 import { describeSocketError, listenOnUnixSocket, PrivateSocket } from "../network/private_socket.ts";
 import { encodeWorkerSettings, type WorkerOrders } from "./serve_as_worker.ts";
+import { resolveWorkerFiles, resolveWorkerVariables } from "./worker_paths.ts";
 import { WorkerProcesses } from "./worker_processes.ts";
 
 /** The worker processes of a server (`--workers`). */
@@ -26,9 +27,10 @@ export async function startWithWorkers(
   const { version } = world.process;
   // Split the memory evenly, since each process holds a full copy of the tree.
   const memoryBytes = world.memoryBytes && world.memoryBytes / (count + 1);
-  const workerConfig = { ...config, memoryBytesMax: memoryBytes };
+  const workerConfig = { ...resolveWorkerFiles(config), memoryBytesMax: memoryBytes };
   const processes = new WorkerProcesses({
     command,
+    env: resolveWorkerVariables(process.env),
     count,
     logger: world.logger,
     ordersFor: (index) =>

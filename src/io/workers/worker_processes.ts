@@ -6,6 +6,8 @@ export interface WorkerProcessesOptions {
   readonly count: number;
   /** The command line of a worker. It reads its settings from stdin, and exits when stdin is closed. */
   readonly command: readonly string[];
+  /** Default: the variables of this process. */
+  readonly env?: NodeJS.ProcessEnv;
   readonly logger: Logger;
   /** @returns The settings for a worker, as one line. */
   ordersFor(index: number): string;
@@ -69,37 +71,43 @@ export class WorkerProcesses {
   }
 
   #startOne(index: number): void {
-    const { command, logger, ordersFor } = this.#options;
+    const { command, env, logger, ordersFor } = this.#options;
     const place = this.#places[index];
     const [executable, ...words] = command;
     const startedMs = performance.now();
-    const child = place.child = spawn(executable, words, {
-      stdio: ["pipe", "ignore", "inherit"],
-      // Run in the root directory, so that the worker does not prevent a file system from being unmounted.
-      cwd: "/",
-      // Ctrl-C must reach the main process only, which then ends the workers.
-      detached: true,
-    });
+    const startAgain = (message: string, reason: string) => {
+      if (this.#stopped) return;
+      if (performance.now() - startedMs >= steadyMs) place.waitMs = firstWaitMs;
+      logger.error(message, { worker: index, reason, waitMs: place.waitMs });
+      place.timer = setTimeout(() => this.#startOne(index), place.waitMs);
+      place.waitMs = Math.min(longestWaitMs, place.waitMs * 2);
+    };
+    let child: ChildProcess;
+    try {
+      child = place.child = spawn(executable, words, {
+        env,
+        stdio: ["pipe", "ignore", "inherit"],
+        // Run in the root directory, so that the worker does not prevent a file system from being unmounted.
+        cwd: "/",
+        // Ctrl-C must reach the main process only, which then ends the workers.
+        detached: true,
+      });
+    } catch (error) {
+      // The runtime throws some errors, such as ETXTBSY, and emits the others.
+      return startAgain("A worker cannot be started; trying again", (error as Error).message);
+    }
     place.ended = new Promise((resolve) => {
       const end = (reason: string) => {
         if (place.child !== child) return;
         place.child = undefined;
         resolve();
-        if (this.#stopped) return;
-        if (performance.now() - startedMs >= steadyMs) place.waitMs = firstWaitMs;
-        logger.error("A worker has exited and is being restarted", {
-          worker: index,
-          reason,
-          waitMs: place.waitMs,
-        });
-        place.timer = setTimeout(() => this.#startOne(index), place.waitMs);
-        place.waitMs = Math.min(longestWaitMs, place.waitMs * 2);
+        startAgain("A worker has exited and is being restarted", reason);
       };
       child.once("error", (error) => end(error.message));
       child.once("exit", (code, signal) => end(signal ?? `exit code ${code}`));
     });
-    // If a worker exits before it reads its settings, the exit handler deals with it.
-    child.stdin!.on("error", () => {});
-    child.stdin!.write(ordersFor(index));
+    // If a worker exits before it reads its settings, the exit handler deals with it. Without a free
+    // descriptor there is no stdin.
+    child.stdin?.on("error", () => {}).write(ordersFor(index));
   }
 }
