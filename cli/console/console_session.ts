@@ -17,11 +17,16 @@ export class ConsoleSession {
   readonly #servers: string;
   readonly #options: ClientOptions;
   readonly #events: SessionEvents;
+  readonly #connectProblem: string | undefined;
   #open: { readonly client: ZooKeeper; readonly lists: ChildLists } | null = null;
   #view: ConnectionView = { state: "closed", server: null, reason: null };
 
-  /** @param servers A valid connection string. */
-  constructor(servers: string, options: ClientOptions, events: SessionEvents) {
+  /**
+   * @param servers A valid connection string.
+   * @param connectProblem Replaces the reason of each failed attempt.
+   */
+  constructor(servers: string, options: ClientOptions, events: SessionEvents, connectProblem?: string) {
+    this.#connectProblem = connectProblem;
     this.#servers = servers;
     this.#options = options;
     this.#events = events;
@@ -39,7 +44,9 @@ export class ConsoleSession {
       ...this.#options,
       readOnlyAllowed: true,
       onAttemptFailed: ({ reason }) => {
-        if (this.#open?.client === client) this.#publishState({ ...this.#view, reason });
+        if (this.#open?.client === client) {
+          this.#publishState({ ...this.#view, reason: this.#connectProblem ?? reason });
+        }
       },
     });
     const open = { client, lists: new ChildLists(client, () => this.#events.onTree()) };

@@ -33,6 +33,8 @@ export interface SiteOptions {
   readonly target: ConnectionTarget;
   readonly servers: readonly ServerAddress[];
   readonly client: ClientOptions;
+  /** Why no connection can succeed. The page shows it in place of the client's guess. */
+  readonly connectProblem?: string;
   readonly mayWrite: boolean;
   /** The ZooKeeper user who logged in; null if the console asks for no login. */
   readonly user: string | null;
@@ -68,7 +70,7 @@ export class ConsoleSite {
     this.#session = new ConsoleSession(hosts, client, {
       onState: (view, before) => this.#onState(view, before),
       onTree: () => this.#streams.send("tree", () => ({})),
-    });
+    }, options.connectProblem);
     this.#ensemble = new EnsembleWatch(servers, ensembleDir, ask, onEnsemble);
     this.#probeSession = new ConsoleSession(hosts, client, { onState: () => {}, onTree: () => {} });
     this.#probe = new ClientProbe(() => this.#probeSession.getOrOpen().client.sync("/"), onEnsemble);

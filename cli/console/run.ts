@@ -7,7 +7,8 @@ import { formatHostAndPort } from "../../src/base/host.ts";
 import { makeCommonServeOptions, readRequestTarget } from "../../src/io/network/http_request.ts";
 import { watchParentPipe } from "../../src/io/process/parent_process.ts";
 import { buildClientOptions } from "../lib/kit/connect/client_session.ts";
-import { readServerKey } from "../lib/kit/connect/client_tls.ts";
+import { getClientTls, readServerKey } from "../lib/kit/connect/client_tls.ts";
+import { requiresTls } from "../lib/kit/connect/diagnosis.ts";
 import { ExitCode, failure } from "../lib/kit/errors.ts";
 import { dropForeignTls } from "../lib/kit/connect/foreign_tls.ts";
 import { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
@@ -28,6 +29,9 @@ import { limits } from "../../src/base/limits.ts";
 const wrongPasswordMs = 500;
 /** Maximum size of a request body. It fits the largest znode that a client can read, encoded in base64. */
 const bodyBytesMax = 1.5 * limits.clientReplyBytesMax;
+/** Completes the address of a server that has started this console. */
+const tlsIsMissing =
+  "accepts only TLS. Set ZOON_CA, and ZOON_CERT for a client certificate, in the environment of the server, and restart it";
 
 /**
  * Serves the console until a signal.
@@ -39,18 +43,20 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const password = checkAccessAndReadPassword(flags);
   const tls = flags.https === undefined ? undefined : readServerKey(flags.https);
   const { hosts, ensembleDir } = await findServers(flags);
+  const target = readConnectionString(hosts);
   // With a socket, this is the built-in console of these servers.
-  if (flags.socket !== undefined) {
-    watchParentPipe();
-    // The logins in the environment of `zoon server --console` are meant for that server.
+  if (flags.socket !== undefined) watchParentPipe();
+  const needsTls = flags.words !== undefined && await requiresTls(target.servers[0]);
+  // The logins in the environment of `zoon server --console` are meant for that server.
+  if (flags.socket !== undefined && !needsTls) {
     await dropForeignTls(hosts, { keepsLogins: flags.words !== undefined });
   }
-  const target = readConnectionString(hosts);
   const sites = await openSites(flags, {
     hosts,
     target,
     servers: await deduplicateServers(target.servers),
     client: buildClientOptions(flags),
+    connectProblem: needsTls && getClientTls() === undefined ? `${hosts} ${tlsIsMissing}` : undefined,
     mayWrite: flags.write === true,
     user: null,
     ensembleDir,

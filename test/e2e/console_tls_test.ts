@@ -5,6 +5,7 @@ import { connect, Perms } from "../../mod.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
+import { until } from "../kit/wait.ts";
 import { runZoon, startZoon } from "../kit/zoon.ts";
 import { locateStore } from "../kit/tls_stores.ts";
 
@@ -88,6 +89,37 @@ test("people who log in do not get the rights of the console's own certificate",
   expect((await refused.ended).code).toBe(1);
   expect(refused.err).toContain("connect to a port with ssl.clientAuth=want");
   await server.stop();
+});
+
+test("the console in a server with only a TLS port names the variables that it needs", async () => {
+  const certificates = makeTempPath();
+  await runZoon(["certificates", certificates, "zk1.example"]);
+  const cfg = {
+    clientPort: "",
+    clientPortAddress: "",
+    secureClientPort: String(await freePort()),
+    secureClientPortAddress: "127.0.0.1",
+    "ssl.keyStore.location": `${certificates}/zk1.example.pem`,
+    "ssl.trustStore.location": `${certificates}/ca.pem`,
+  };
+  const [ZOON_CA, ZOON_CERT] = ["ca", "client"].map((name) => `${certificates}/${name}.pem`);
+  for (
+    const [env, expected] of [
+      [{}, "accepts only TLS. Set ZOON_CA, and ZOON_CERT for a client certificate"],
+      [{ ZOON_CA }, "does not accept this client's certificate, or needs one"],
+      [{ ZOON_CA, ZOON_CERT }, '"state":"connected"'],
+    ] as const
+  ) {
+    await using server = await startServer({ cfg, env, flags: ["--console", "0"] });
+    const url = await until("the console", () => /Console open address=(http:\S+)\//.exec(server.err)?.[1]);
+    let text = "";
+    for await (const chunk of (await fetch(`${url}/api/events`)).body!) {
+      text += new TextDecoder().decode(chunk);
+      if (text.includes(expected) || text.includes("no quorum")) break;
+    }
+    expect(text).toContain(expected);
+    await server.stop();
+  }
 });
 
 test("a port that is taken ends the console", async () => {

@@ -59,6 +59,12 @@ export async function askOrExplain(
   return problem === null ? answer : { kind: "problem", problem, nothingListens: false };
 }
 
+/** True if a server speaks TLS at this port, and answers nothing without it. */
+export async function requiresTls(address: ServerAddress): Promise<boolean> {
+  const plain = await sendFourLetterWord(address, "srvr", askTimeoutMs, null);
+  return (plain.kind !== "text" || plain.text === "") && await speaksTls(address);
+}
+
 async function diagnoseServer(address: ServerAddress): Promise<Finding> {
   const server = formatServer(address);
   const answer = await sendFourLetterWord(address, "srvr", askTimeoutMs);
