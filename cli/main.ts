@@ -47,6 +47,8 @@ function warnOfReplacedBytes(words: readonly string[]): void {
 
 async function main(): Promise<void> {
   scheduleNormalJitPolicy();
+  // The runtime reads this path once, at its first use. After an upgrade, Linux would append " (deleted)".
+  void process.execPath;
   if (Bun.isMainThread) stopWithNpmCommand();
   const given = process.argv.slice(2);
   // A thread has the name of its process, but arguments of its own.

@@ -1,6 +1,7 @@
 /**
  * Sends four-letter words to the server that started this console, over a Unix socket that allows all words.
  */
+import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { sendFourLetterWord, type WordAnswer } from "../lib/kit/connect/four_letter_word.ts";
@@ -8,12 +9,12 @@ import { sendFourLetterWord, type WordAnswer } from "../lib/kit/connect/four_let
 /**
  * @param own The server, as it stands in the connection string.
  * @param path Its Unix socket for words.
- * @returns Asks that server by its socket and others as usual.
+ * @returns Asks that server by its socket, unless that was removed, and others as usual.
  */
 export function routeFourLetterWordsToSocket(own: ServerAddress, path: string): typeof sendFourLetterWord {
   const name = formatServer(own);
   return (server, word, timeoutMs, ...more) =>
-    formatServer(server) === name
+    formatServer(server) === name && existsSync(path)
       ? sendWordToSocket(path, word)
       : sendFourLetterWord(server, word, timeoutMs, ...more);
 }

@@ -42,7 +42,7 @@ export class Node extends LocalServer {
       isDetached: true,
       onEnd: (how, sent, exitCode) => {
         this.#killGuardProcess();
-        rmSync(paths.pidFile, { force: true });
+        this.#updatePidFile();
         events.onEnd(this.#explainExit(how, sent, exitCode));
       },
     });
@@ -66,7 +66,7 @@ export class Node extends LocalServer {
       this.#events.onEnd(`cannot start: ${(error as Error).message}`);
       return;
     }
-    if (this.pid !== undefined) writeFileSync(this.#pidFile, `${this.pid}\n`);
+    this.#updatePidFile();
     void this.ready.then((isReady) => isReady && this.#events.onReady());
   }
 
@@ -91,6 +91,15 @@ export class Node extends LocalServer {
   setCut(isCut: boolean): void {
     this.tell(isCut ? "cut" : "heal");
     this.#isCut = isCut;
+  }
+
+  #updatePidFile(): void {
+    try {
+      if (this.pid === undefined) rmSync(this.#pidFile, { force: true });
+      else writeFileSync(this.#pidFile, `${this.pid}\n`);
+    } catch {
+      // A full or read-only disk must not end the other nodes. This node reports it.
+    }
   }
 
   #killGuardProcess(): void {

@@ -82,7 +82,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   const consoleUrl = flags.json === true ? undefined : await openConsole(
     dataDir,
     computeConsolePort(layout),
-    (reason) => display.reportEvent({ event: "notice", message: `the console has ended: ${reason}` }),
+    (message) => display.reportEvent({ event: "notice", message }),
   );
   const display = chooseDisplay(
     flags,
@@ -147,12 +147,14 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
 async function openConsole(
   dataDir: string,
   port: number,
-  onFailure: (reason: string) => void,
+  notify: (message: string) => void,
 ): Promise<string | undefined> {
   const flags = ["--write", "--data-dir", resolve(dataDir)];
   const options = {
     flags,
-    onFailure: (code: number, reason: string) => onFailure(reason === "" ? `exit code ${code}` : reason),
+    onFailure: (code: number, reason: string) =>
+      notify(`the console has ended: ${reason || `exit code ${code}`}`),
+    onStartFailure: (reason: string) => notify(`the console cannot be started: ${reason}`),
   };
   return await openBuiltInConsole({ ...options, port })
     .catch(() => openBuiltInConsole({ ...options, port: 0 }))

@@ -10,7 +10,7 @@ import { type Finished, type RunningProcess, runProcessSync, startProcess } from
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { zoonBinary } from "../kit/zoon.ts";
-import { enterNetwork, unshare } from "../kit/namespaces.ts";
+import { enterNamespace, unshare } from "../kit/namespaces.ts";
 
 const ownNetwork = [...unshare("--net"), "sh", "-ec"];
 const hasOwnNetwork = runProcessSync([...ownNetwork, "ip link set lo up"]).code === 0;
@@ -31,7 +31,7 @@ interface Way {
 }
 
 function start(command: string[], { cwd = third, env }: Way = {}): RunningProcess {
-  return startProcess([...enterNetwork(launcherA.pid), ...command], { cwd, env });
+  return startProcess([...enterNamespace(launcherA.pid, "--net"), ...command], { cwd, env });
 }
 
 /** @param line Its word `FLAGS` becomes the flags of the way. */

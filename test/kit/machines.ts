@@ -1,7 +1,7 @@
 /** Machines on one private network, each with all ports to itself. They share the files. Linux only. */
 import { writeFileSync } from "node:fs";
 import { makeTempPath } from "./temporary.ts";
-import { enterNetwork, unshare } from "./namespaces.ts";
+import { enterNamespace, unshare } from "./namespaces.ts";
 import { runProcess, runProcessSync, startProcess } from "./process.ts";
 
 /** True if this user may make such machines. */
@@ -20,13 +20,16 @@ export async function makeMachines(hosts: readonly string[]): Promise<string[][]
   const hub = await holdNamespaces(unshare("--net"), "ip link add lan up type bridge");
   return await Promise.all(hosts.map(async (_, at) => {
     const pid = await holdNamespaces(
-      [...enterNetwork(hub), "unshare", "--net", "--mount"],
+      [...enterNamespace(hub, "--net"), "unshare", "--net", "--mount"],
       `mount --bind '${hostsFile}' /etc/hosts && ip link set lo up`,
     );
-    const machine = [...enterNetwork(pid), "--mount"];
+    const machine = [...enterNamespace(pid, "--net"), "--mount"];
     for (
       const [place, words] of [
-        [enterNetwork(hub), `link add port${at} up master lan type veth peer name eth0 netns ${pid}`],
+        [
+          enterNamespace(hub, "--net"),
+          `link add port${at} up master lan type veth peer name eth0 netns ${pid}`,
+        ],
         [machine, `address add ${addressOf(at)}/24 dev eth0`],
         [machine, "link set eth0 up"],
       ] as const

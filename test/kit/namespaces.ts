@@ -8,7 +8,7 @@ export function unshare(...namespaces: string[]): string[] {
   return ["unshare", ...isRoot ? [] : ["--map-root-user"], ...namespaces];
 }
 
-/** @returns The words that start a command in the network that {@link unshare} has made for a process. */
-export function enterNetwork(pid: number): string[] {
-  return ["nsenter", `--target=${pid}`, "--net", ...isRoot ? [] : ["--user", "--preserve-credentials"]];
+/** @returns The words that start a command in a namespace that {@link unshare} has made for a process. */
+export function enterNamespace(pid: number, namespace: "--net" | "--mount"): string[] {
+  return ["nsenter", `--target=${pid}`, namespace, ...isRoot ? [] : ["--user", "--preserve-credentials"]];
 }

@@ -5,10 +5,16 @@
  * process, which ends a minute after the last connection. So the console costs nothing while no page is open,
  * and never delays a server's clients.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { connect, createServer } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+import { dirname } from "node:path";
+import {
+  describeSocketError,
+  isPrivate,
+  makePlace,
+  removePlace,
+  type SocketPlace,
+} from "../../../src/io/network/private_socket.ts";
 import { getOwnCommand } from "./self.ts";
 
 const host = "127.0.0.1";
@@ -26,6 +32,8 @@ export interface BuiltInConsoleOptions {
   readonly serve?: (directory: string) => { readonly flags: readonly string[]; close(): void };
   /** Called if the console ended by itself. */
   readonly onFailure: (code: number, reason: string) => void;
+  /** Called if the console cannot be started. The next connection tries again. */
+  readonly onStartFailure: (reason: string) => void;
 }
 
 /** An open port of the console. */
@@ -42,9 +50,9 @@ export async function openBuiltInConsole(options: BuiltInConsoleOptions): Promis
     socket.on("error", () => socket.destroy());
     const leave = console.addConnection();
     socket.once("close", leave);
-    const page = await console.page;
-    if (page === null) return void socket.destroy();
-    const inner = connect({ path: page, allowHalfOpen: true });
+    const inner = await console.connect();
+    if (inner === null) return void socket.destroy();
+    if (socket.destroyed) return void inner.destroy();
     inner.on("error", () => socket.destroy());
     inner.on("close", () => socket.destroy());
     socket.on("close", () => inner.destroy());
@@ -64,12 +72,20 @@ export async function openBuiltInConsole(options: BuiltInConsoleOptions): Promis
   return { url: `http://${host}:${port}/`, close };
 }
 
+/** One run of the child process. */
+interface Run {
+  /** The socket on which the process listens. */
+  readonly place: SocketPlace;
+  /** False if the process has ended without listening. */
+  readonly isListening: Promise<boolean>;
+  /** Ends the process and removes its files. */
+  end(): void;
+}
+
 /** The child process. It runs while there are connections. */
 class ConsoleProcess {
   readonly #options: BuiltInConsoleOptions;
-  /** Ends the process and removes its files; null while the process is not running. */
-  #end: (() => void) | null = null;
-  #page: Promise<string | null> = Promise.resolve(null);
+  #run: Run | null = null;
   #connections = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -77,16 +93,10 @@ class ConsoleProcess {
     this.#options = options;
   }
 
-  /** The socket on which the process listens; null if the process could not start. */
-  get page(): Promise<string | null> {
-    return this.#page;
-  }
-
-  /** Counts a connection, and starts the process if needed. @returns A function to call on disconnect. */
+  /** Counts a connection. @returns A function to call on disconnect. */
   addConnection(): () => void {
     this.#connections++;
     clearTimeout(this.#timer);
-    if (this.#end === null) this.#start();
     return () => {
       if (--this.#connections > 0) return;
       this.#timer = setTimeout(() => this.end(), idleMs);
@@ -94,36 +104,66 @@ class ConsoleProcess {
     };
   }
 
-  end(): void {
-    clearTimeout(this.#timer);
-    this.#end?.();
+  /**
+   * Connects to the process, and starts it if needed. If its socket was removed, a new process replaces it.
+   * @returns Null if that fails.
+   */
+  async connect(mayReplace = true): Promise<Socket | null> {
+    const run = this.#run ??= this.#start();
+    if (run === null || !await run.isListening) return null;
+    if (isPrivate(run.place)) {
+      const inner = connect({ path: run.place.path, allowHalfOpen: true });
+      const error = await once(inner, "connect").then(() => null, (error: NodeJS.ErrnoException) => error);
+      if (error?.code !== "ENOENT") return error === null ? inner : null;
+    }
+    run.end();
+    return mayReplace ? await this.connect(false) : null;
   }
 
-  #start(): void {
-    const directory = mkdtempSync(join(tmpdir(), "zoon-console-"));
-    const page = join(directory, "page");
-    const { flags, serve, onFailure } = this.#options;
-    const offer = serve?.(directory);
-    const command = [...getOwnCommand(), "console", ...flags, "--socket", page, ...offer?.flags ?? []];
-    const child = Bun.spawn(command, {
-      // The console ends when this pipe closes.
-      stdin: "pipe",
-      stdout: "pipe",
-      stderr: "pipe",
-    });
-    const end = () => {
-      this.#end = null;
-      child.kill("SIGTERM");
-      offer?.close();
-      rmSync(directory, { recursive: true, force: true });
+  end(): void {
+    clearTimeout(this.#timer);
+    this.#run?.end();
+  }
+
+  #start(): Run | null {
+    const { flags, serve, onFailure, onStartFailure } = this.#options;
+    using opened = new DisposableStack();
+    let place: SocketPlace | undefined;
+    let child: Bun.Subprocess<"pipe", "pipe", "pipe">;
+    try {
+      place = opened.adopt(makePlace("console"), removePlace);
+      const offer = opened.adopt(serve?.(dirname(place.path)), (offer) => offer?.close());
+      const command = [
+        ...getOwnCommand(),
+        "console",
+        ...flags,
+        "--socket",
+        place.path,
+        ...offer?.flags ?? [],
+      ];
+      // The console ends when its stdin closes.
+      child = Bun.spawn(command, { stdin: "pipe", stdout: "pipe", stderr: "pipe" });
+    } catch (error) {
+      onStartFailure(place === undefined ? describeSocketError(error) : (error as Error).message);
+      return null;
+    }
+    const files = opened.move();
+    const run: Run = {
+      place,
+      // The process prints its first line once it is listening.
+      isListening: child.stdout.getReader().read().then(({ done }) => !done),
+      end: () => {
+        if (this.#run !== run) return;
+        this.#run = null;
+        child.kill("SIGTERM");
+        files.dispose();
+      },
     };
-    this.#end = end;
     void child.exited.then(async (code) => {
-      if (this.#end !== end) return;
-      end();
+      if (this.#run !== run) return;
+      run.end();
       onFailure(code, (await new Response(child.stderr).text()).trim());
     });
-    // The process prints its first line once it is listening.
-    this.#page = child.stdout.getReader().read().then(({ done }) => done ? null : page);
+    return run;
   }
 }

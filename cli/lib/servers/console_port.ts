@@ -8,6 +8,7 @@ import {
 } from "../../../src/admin/four_letter_words.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import type { Logger } from "../../../src/base/log.ts";
+import { describeSocketError } from "../../../src/io/network/private_socket.ts";
 import type { RunningServer } from "../../../src/io/serve.ts";
 import { openBuiltInConsole } from "../kit/built_in_console.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
@@ -34,6 +35,7 @@ export async function openConsolePort(
   }
   const isAnywhere = server.address === undefined || server.address === "0.0.0.0" || server.address === "::";
   const serverAddress = formatHostAndPort(isAnywhere ? loopback : server.address!, server.port);
+  const onStartFailure = (reason: string) => logger.warn("The console cannot be started", { reason });
   const console = await openBuiltInConsole({
     port,
     flags: [
@@ -42,10 +44,12 @@ export async function openConsolePort(
     ],
     serve(directory) {
       const words = join(directory, "words");
-      const listener = createServer((socket) => answerWords(socket, server)).listen(words);
+      const listener = createServer((socket) => answerWords(socket, server))
+        .on("error", (error) => onStartFailure(describeSocketError(error))).listen(words);
       return { flags: ["--words", words], close: () => void listener.close() };
     },
     onFailure: (code, reason) => logger.warn("The console process exited", { code, reason }),
+    onStartFailure,
   }).catch((error: Error) => {
     throw failure(`--console ${port}: ${error.message}`);
   });

@@ -80,13 +80,14 @@ export class PrivateSocket {
   }
 }
 
-function makePlace(name: string): SocketPlace {
+/** Makes a directory that only this user can enter. @throws {Error} If it cannot. */
+export function makePlace(name: string): SocketPlace {
   const directory = mkdtempSync(resolve(tmpdir(), `zoon-${name}-`));
   return { path: join(directory, name), owner: lstatSync(directory).uid };
 }
 
 /** @returns False if the directory is missing, or if another user has taken its name. */
-function isPrivate({ path, owner }: SocketPlace): boolean {
+export function isPrivate({ path, owner }: SocketPlace): boolean {
   try {
     return lstatSync(dirname(path)).uid === owner;
   } catch {
@@ -96,7 +97,11 @@ function isPrivate({ path, owner }: SocketPlace): boolean {
 
 /** Removes a socket and its directory, unless that is another user's by now. */
 export function removePlace(place: SocketPlace): void {
-  if (isPrivate(place)) rmSync(dirname(place.path), { recursive: true, force: true });
+  try {
+    if (isPrivate(place)) rmSync(dirname(place.path), { recursive: true, force: true });
+  } catch {
+    // The file system may be read-only by now. What is left there does no harm.
+  }
 }
 
 /** @returns The reason for the log, after an exception while a private socket was made or dialled. */
