@@ -27,6 +27,9 @@ export const crowdTimeoutMs = 600_000;
 const watchesInAll = 1_000_000;
 /** Connections that are opened at once: a quarter of what the kernel lets wait. */
 const dialsAtOnce = 1000;
+/** A refused client tries again after this time, as Apache's does on average. */
+const retryMs = 500;
+const triesMax = 60;
 
 /** A session that counts what it gets, and neither pings nor decodes. */
 class Member {
@@ -111,6 +114,37 @@ function firing(
         ]);
     },
   };
+}
+
+/**
+ * Clients connect by TLS all at once, each with a certificate. A client that is refused tries again.
+ * @param store A key and its certificate as PEM, for both sides.
+ */
+export function tlsCrowd(port: number, store: string): Disturbance["prepare"] {
+  const tls = { ca: store, cert: store, key: store };
+  const tryOnce = (hostname: string) =>
+    new Promise<Bun.Socket | null>((done) => {
+      const socket = {
+        handshake: (raw: Bun.Socket) => void raw.write(connectFrame({ timeoutMs: crowdTimeoutMs })),
+        data: (raw: Bun.Socket) => done(raw),
+        close: () => done(null),
+      };
+      Bun.connect({ hostname, port, tls, socket }).catch(() => done(null));
+    });
+  const openSession = async (host: string) => {
+    for (let tries = 0; tries < triesMax; tries++) {
+      const socket = await tryOnce(host);
+      if (socket !== null) return socket;
+      await Bun.sleep(retryMs);
+    }
+    throw new Error(`A client did not get in within ${triesMax} tries`);
+  };
+  return ({ host }, size) =>
+    Promise.resolve(async () => {
+      for (const socket of await Promise.all(Array.from({ length: size }, () => openSession(host)))) {
+        socket.end();
+      }
+    });
 }
 
 export const crowds: readonly Disturbance[] = [

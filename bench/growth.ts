@@ -6,7 +6,7 @@ import { benchCommand, runBench } from "./command.ts";
 import { fillTree, resultsOf, type Target } from "./load.ts";
 import { numberText, tableText } from "./markdown.ts";
 import { watchesText, workersText } from "./pairs.ts";
-import { pausesText } from "./pauses.ts";
+import { pausesText, tlsCrowdText } from "./pauses.ts";
 import type { Rig } from "./rig.ts";
 import { coresText, memoryMb, type ServerOptions, start } from "./servers.ts";
 
@@ -70,10 +70,10 @@ const sweeps: Readonly<Record<string, Sweep>> = {
 };
 
 /** Parts that take minutes, and run only if `--only` names them. */
-const extras = { watches: watchesText, pauses: pausesText };
+const extras = { watches: watchesText, pauses: pausesText, "tls-crowd": tlsCrowdText };
 
 const about = "Measures dist/zoon with zoon bench. A table that the system does not allow is left out. " +
-  "The parts watches and pauses run only with --only.";
+  "The parts watches, pauses and tls-crowd run only with --only.";
 const options = benchCommand("bench:growth", about, [
   ...Object.keys(sweeps),
   "workers",

@@ -1,20 +1,25 @@
 /** How long one client's small reads wait while other clients ask for much. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { sendFourLetterWord } from "../cli/lib/kit/connect/four_letter_word.ts";
 import { forEachPipelined } from "../cli/lib/subtrees/subtree.ts";
 import type { ServerAddress as Address } from "../src/client/connection_string.ts";
+import { freePort } from "../src/local_ensemble/free_port.ts";
+import { writeKeyStore } from "../test/kit/tls_crowd.ts";
 import { createFlags, opcode } from "../test/wire/codes.ts";
 import { WireConnection } from "../test/wire/connection.ts";
 import { bodies, concat, connectFrame, openAcl, requestFrame, type SubOp } from "../test/wire/frames.ts";
 import { WireSession } from "../test/wire/session.ts";
-import { crowds, crowdTimeoutMs, type Disturbance } from "./crowds.ts";
-import { startBench } from "./load.ts";
-import { tableText } from "./markdown.ts";
+import { crowds, crowdTimeoutMs, type Disturbance, tlsCrowd } from "./crowds.ts";
+import { startBench, type Target } from "./load.ts";
+import { numberText, tableText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
-import { memoryMb, startServer } from "./servers.ts";
+import { apacheVersion, bothSides, makeTlsCfg, memoryMb, startServer } from "./servers.ts";
 
 const ephemeralsEach = 10;
 const batch = 500;
 const valueBytes = 1_000_000;
+const tlsCrowds = [["P-256", 3000], ["RSA-2048", 3000], ["RSA-4096", 500]] as const;
 
 /** One client that asks for all children of a znode many times at once. */
 function listings(children: number, size: number): Disturbance {
@@ -173,7 +178,40 @@ async function measure(rig: Rig, { prepare }: Disturbance, size: number) {
     flags: [],
     cfg: { maxSessionTimeout: String(crowdTimeoutMs) },
   });
-  const disturb = await prepare(server, size);
+  const { waitedMs } = await timeDisturbance(rig, server, await prepare(server, size));
+  return [waitedMs, memoryMb(server.pid, "VmHWM")];
+}
+
+/** Measures crowds with TLS at a server of Zoon and of Apache. @returns The table in Markdown. */
+export async function tlsCrowdText(rig: Rig): Promise<string> {
+  const rows = [];
+  for (const [kind, size] of rig.quick ? tlsCrowds.slice(0, 1) : tlsCrowds) {
+    const store = writeKeyStore(join(rig.directory("keys"), "store.pem"), kind);
+    const row = [kind, size.toLocaleString("en")];
+    for (const [side, options] of bothSides) {
+      const port = await freePort();
+      const cfg = {
+        maxSessionTimeout: String(crowdTimeoutMs),
+        ...makeTlsCfg(store, store),
+        secureClientPort: String(port),
+      };
+      await using server = await startServer(rig, side, { ...options, flags: [], cfg });
+      const prepare = tlsCrowd(port, readFileSync(store, "utf8"));
+      // A JVM needs seconds for its first handshakes.
+      for (const few of [1, 20, 200]) await (await prepare(server, few))();
+      const { waitedMs, tookMs } = await timeDisturbance(rig, server, await prepare(server, size));
+      rig.say(`${side}, ${size} clients with ${kind}: ${waitedMs} ms`);
+      row.push(numberText(waitedMs), numberText(tookMs / 1000));
+    }
+    rows.push(row);
+  }
+  const heads = ["Zoon", "Apache"].flatMap((side) => [`${side}: longest wait ms`, `${side}: all are in, s`]);
+  return `${tableText(["key", "clients", ...heads], rows)}\n\n${rig.surroundings(apacheVersion)}`;
+}
+
+/** @returns The longest wait of one client's small reads during a disturbance, and how long that took. */
+async function timeDisturbance(rig: Rig, server: Target, disturb: () => Promise<unknown>) {
+  let tookMs: number;
   const reader = startBench(
     rig.binary,
     server,
@@ -181,13 +219,14 @@ async function measure(rig: Rig, { prepare }: Disturbance, size: number) {
   );
   try {
     await reader.line(/"tick"/);
+    const beganMs = performance.now();
     await disturb();
+    tookMs = performance.now() - beganMs;
     await Bun.sleep(150);
   } finally {
     reader.process.kill("SIGINT");
   }
-  const waitedMs = (await reader.report()).results[0].all.maxMs!;
-  return [waitedMs, memoryMb(server.pid, "VmHWM")];
+  return { waitedMs: (await reader.report()).results[0].all.maxMs!, tookMs };
 }
 
 async function openWithEphemerals(server: Address, count: number, timeoutMs: number): Promise<WireSession[]> {

@@ -43,6 +43,18 @@ export interface ServerOptions {
   readonly hasSecurePorts?: boolean;
 }
 
+/** @returns The keys of zoo.cfg with which either side serves TLS at its `secureClientPort`. */
+export function makeTlsCfg(keyStore: string, trustStore: string): Record<string, string> {
+  return {
+    serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
+    secureClientPortAddress: "127.0.0.1",
+    "ssl.keyStore.location": keyStore,
+    "ssl.trustStore.location": trustStore,
+    // Without it Apache's servers read their stores anew for each connection.
+    "ssl.authProvider": "x509",
+  };
+}
+
 /** Moves a process to core 0. @returns What starts the generator on core 1. */
 export function pin(pid: number): string[] {
   if (canPin) spawnSync("taskset", ["-acp", "0", String(pid)]);

@@ -19,7 +19,7 @@ import {
 import { numberText, tableText } from "./markdown.ts";
 import { cpuUsOf, rateRow, ratioCells, type Row } from "./ratio_table.ts";
 import type { Rig } from "./rig.ts";
-import { apacheVersion as version, loadedHeapMb, startEnsemble } from "./servers.ts";
+import { apacheVersion as version, loadedHeapMb, makeTlsCfg, startEnsemble } from "./servers.ts";
 
 /** Large values come last, as they fill the page cache and Apache's heap. */
 const loads = {
@@ -82,12 +82,7 @@ async function makeCertificates(rig: Rig): Promise<{ cfg: Record<string, string>
   await files.ensureCertificate({ name: "client" }, terms);
   const [ca, server, client] = ["ca", "server", "client"].map((name) => join(directory, `${name}.pem`));
   const cfg = {
-    serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
-    secureClientPortAddress: "127.0.0.1",
-    "ssl.keyStore.location": server,
-    "ssl.trustStore.location": ca,
-    // Without it Apache's servers read their stores anew for each connection.
-    "ssl.authProvider": "x509",
+    ...makeTlsCfg(server, ca),
     sslQuorum: "true",
     "ssl.quorum.keyStore.location": server,
     "ssl.quorum.trustStore.location": ca,
