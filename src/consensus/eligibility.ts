@@ -232,7 +232,7 @@ function applyCandidacyWait(
     ? areAllNew(input, ballots)
     : hasQuorum(membership, [membership.self, ...votes.keys()]);
   if (!couldWin) return unchanged;
-  const followedUntilMs = ineligibleReason === "unreachable" ? computeFollowedUntilMs(input, votes) : 0;
+  const followedUntilMs = computeFollowedUntilMs(input, votes);
   if (nowMs < followedUntilMs) return { candidacy, waitsSinceMs: Infinity, candidateAtMs: followedUntilMs };
   const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
   const readyMs = isEmpty ? computeBootstrapTimeMs(input, ballots, waitsSinceMs) : 0;
@@ -242,18 +242,24 @@ function applyCandidacyWait(
     : { ...unchanged, candidacy: next, waitsSinceMs };
 }
 
+/** Rule 8: the voters that still follow this server, if it is unreachable. */
+function findLastFollowers({ membership, ineligibleReason }: ElectionInput, votes: Votes): ServerId[] {
+  if (ineligibleReason !== "unreachable") return [];
+  return [...votes].filter(([, { state, leader }]) => state === "FOLLOWING" && leader === membership.self)
+    .map(([voter]) => voter);
+}
+
 /**
  * Rule 8: Apache's followers retry a blocked port for the whole `initLimit`, and only then can the others
  * elect a leader. A follower that takes longer is stuck.
  *
- * @returns By when all voters that still follow this server should have given up; 0 if none follows it.
+ * @returns By when all of {@link findLastFollowers} should have given up; 0 if there are none.
  */
 function computeFollowedUntilMs(input: ElectionInput, votes: Votes): number {
-  const { membership, heard, idleSinceMs, initLimitMs } = input;
-  const followers = [...votes].filter(([, { state, leader }]) =>
-    state === "FOLLOWING" && leader === membership.self
+  const { heard, idleSinceMs, initLimitMs } = input;
+  const sinceMs = findLastFollowers(input, votes).map((voter) =>
+    Math.max(heard.get(voter)!.changedMs, idleSinceMs)
   );
-  const sinceMs = followers.map(([voter]) => Math.max(heard.get(voter)!.changedMs, idleSinceMs));
   return Math.max(0, ...sinceMs.map((ms) => ms + initLimitMs + timeouts.election.lateFollowerMs));
 }
 
@@ -297,13 +303,16 @@ function computeBootstrapTimeMs(input: ElectionInput, ballots: Ballots, waitsSin
 function computeIneligibleWaitMs(input: ElectionInput, votes: Votes, { best }: Ballots): number {
   const { data, ineligibleReason, membership } = input;
   if (ineligibleReason === null) return 0;
+  // A voter that has not given up this server by now is stuck, and helps to elect nobody.
+  const stuck = findLastFollowers(input, votes);
+  const canElect = (voters: ServerId[]) => hasQuorum(membership, voters.filter((id) => !stuck.includes(id)));
   // If all servers are empty, an empty one may be a candidate.
   const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
-  if (hasQuorum(membership, able.map(([voter]) => voter))) return timeouts.election.ineligibleMs;
+  if (canElect(able.map(([voter]) => voter))) return timeouts.election.ineligibleMs;
   if (best !== null && compare(best, rankOf(data)) >= 0) return timeouts.election.ineligibleMs;
   // Voters that abstain may be sick, or waiting for their disks. They would still be better leaders.
   const linked = otherVoters(membership).filter((voter) => input.heard.get(voter)?.isLinked);
-  if (ineligibleReason !== "sick" && hasQuorum(membership, linked)) return timeouts.election.ineligibleMs;
+  if (ineligibleReason !== "sick" && canElect(linked)) return timeouts.election.ineligibleMs;
   const isAnyAwaited = otherVoters(membership).some((voter) =>
     !votes.has(voter) && voter !== input.silentLeader && input.heard.get(voter)?.isLinked !== false
   );

@@ -91,7 +91,7 @@ export const health: readonly Mutation[] = [
   {
     bug: "an unreachable server runs against sick ones",
     file: "src/consensus/eligibility.ts",
-    from: 'ineligibleReason !== "sick" && hasQuorum(membership, linked)',
+    from: 'ineligibleReason !== "sick" && canElect(linked)',
     to: "false",
     noticedBy: ["test/unit/consensus/eligibility_test.ts", "unreachable-among-sick"],
   },

@@ -110,7 +110,7 @@ const stuckFollower: Scenario = {
     const { leader, others: [stuck, healthy] } = stage;
     stage.depose(() => stage.hang(stuck, { state: "FOLLOWING", leader: leader.id }));
     stage.pass(initLimitMs).expect(!leader.isServing, "the follower had no time to give up");
-    stage.untilServing([leader, healthy], 8000).settle();
+    stage.untilServing([leader, healthy], 3000).settle();
   },
 };
 
