@@ -47,9 +47,11 @@ export const epochOfAnEmptiedDisk: Scenario = {
       (server, event) => server === five && event.kind === "currentEpoch" && event.epoch === 2,
       () => five.kill(),
     );
+    // Server 3 must not begin epoch 2 as well: it would then be the only possible leader.
+    stage.at(event(three, "receive", "NEWLEADER"), () => three.kill());
     for (const server of [one, three, five]) server.start();
-    stage.until("server 5 to die at the beginning of its epoch", () => !five.isOn);
-    for (const server of [one, three]) server.kill();
+    stage.until("servers 3 and 5 to die at the beginning of the epoch", () => !five.isOn && !three.isOn);
+    one.kill();
     ensemble.damage(one, () => one.disk.wipe());
 
     stage.cut(three, four);

@@ -15,6 +15,8 @@ export const killedBeforeItsFsync: Scenario = {
     const old = stage.leader;
     const [one, two] = stage.others;
     const client = stage.client(old);
+    // The write must not queue behind the fsync of the session's txn.
+    stage.pass(200);
     two.kill();
     let isLogged = false;
     stage.at(event(one, "log"), () => isLogged = true);
