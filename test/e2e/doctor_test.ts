@@ -1,6 +1,14 @@
 /** `zoon doctor` on files and on a running server. */
 import { once } from "node:events";
-import { chmodSync, chownSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
@@ -67,6 +75,25 @@ test("the data is loaded as by a server, which finds damage and znodes near the 
   expect(code).toBe(2);
   expect(findings[0].seen).toStartWith("the data cannot be loaded, so the server will not start.");
   expect(readdirSync(place).filter((name) => name.includes("doctor"))).toEqual([]);
+});
+
+test("a running server with damaged or wiped files is to be exported before it is stopped", async () => {
+  const dataDir = makeTempPath();
+  const server = await startServer({ cfg: null, dataDir });
+  const zooCfg = join(dataDir, "zoo.cfg");
+  writeFileSync(zooCfg, `dataDir=${dataDir}\nclientPort=${server.port}\n`);
+  const client = await connect(`127.0.0.1:${server.port}`);
+  await client.create("/a");
+  await client.close();
+  const findAdvice = async () => (await doctor(zooCfg)).findings[0].advice;
+  const exportFirst = /^the server is running, .* its memory has the data\. Export that before you stop it: /;
+  truncateSync(join(dataDir, "version-2", "snapshot.0"), 20);
+  expect(await findAdvice()).toMatch(exportFirst);
+  renameSync(join(dataDir, "version-2"), join(dataDir, "aside"));
+  expect(await findAdvice()).toMatch(exportFirst);
+  renameSync(join(dataDir, "aside"), join(dataDir, "version-2"));
+  await server.stop();
+  expect(await findAdvice()).toStartWith("put missing files back");
 });
 
 test("other members, ports and epochs are checked from this machine", async () => {

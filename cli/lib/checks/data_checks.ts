@@ -14,6 +14,7 @@ import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import { dataDirsOf, loadData, type LoadOptions } from "../kit/files/load_data.ts";
 import { formatBytes } from "../kit/text/quantities.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
+import { isLockedHere } from "../server_files/data_user.ts";
 import { adviseOnDamage } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { collectLimitFindings } from "../servers/limit_findings.ts";
@@ -26,14 +27,24 @@ const largePart = 0.8;
 /** A znode with fewer children than this is assumed to have a child list that fits in a reply. */
 const manyChildren = 1000;
 
+/** Adds an error about missing or damaged files. */
+type AddLoss = (seen: string, remedy: string, where: string) => void;
+
 /**
  * Loads the data as a server would at its next start, and checks it. Changes nothing on the disk.
  *
+ * @param pid Of the server, if it runs.
  * @returns The tree; undefined if there is no data or it does not load.
  */
-export function checkData(config: ServerConfig, add: AddFinding): DataTree | undefined {
+export function checkData(
+  config: ServerConfig,
+  add: AddFinding,
+  pid?: number,
+): DataTree | undefined {
+  const addLoss: AddLoss = (seen, remedy, where) =>
+    add("error", seen, pid === undefined ? remedy : adviseOnRunningServer(config, remedy), where);
   try {
-    return loadAndCheck(config, add);
+    return loadAndCheck(config, add, addLoss);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     const advice = error.code === "EACCES" || error.code === "EPERM"
@@ -44,7 +55,15 @@ export function checkData(config: ServerConfig, add: AddFinding): DataTree | und
   }
 }
 
-function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefined {
+/** The stop that a repair needs would end the last whole copy of the data. */
+function adviseOnRunningServer({ ensemble }: ServerConfig, remedy: string): string {
+  return "the server is running, and if it serves clients, its memory has the data. " +
+    "Export that before you stop it: zoon shell -s HOST:PORT export / data.json" +
+    (ensemble === undefined ? "" : ". Restart members only one at a time") +
+    `. Then ${remedy}. If znodes are missing afterwards: zoon shell -s HOST:PORT import -f / data.json`;
+}
+
+function loadAndCheck(config: ServerConfig, add: AddFinding, addLoss: AddLoss): DataTree | undefined {
   const { dataDir, dataLogDir } = config.storage;
   const dirs = dataDirsOf(config);
   const misplaced = findMisplacedData(config);
@@ -52,12 +71,20 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
     add("error", misplaced, "run that command; the server will not start until then", dataDir);
     return undefined;
   }
+  if (isWipedWhileRunning(config)) {
+    addLoss(
+      `${dirs.snapshots} has no snapshot, so the next start will lack the data`,
+      "restart the server",
+      dataDir,
+    );
+    return undefined;
+  }
   if (!nodeDisk.exists(dirs.snapshots)) return undefined;
   checkOwners(dataDir, dirs.snapshots, add);
-  checkInodes(dirs.snapshots, add);
+  checkInodes(dirs.snapshots, addLoss);
   if (dataLogDir !== dataDir && nodeDisk.exists(dirs.logs)) {
     checkOwners(dataLogDir, dirs.logs, add);
-    checkInodes(dirs.logs, add);
+    checkInodes(dirs.logs, addLoss);
   }
   // A server creates the directory of its logs, so a missing one counts as empty.
   const disk: AsyncDisk = { ...readDisk, list: (path) => nodeDisk.exists(path) ? readDisk.list(path) : [] };
@@ -87,7 +114,7 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
     const seen = config.ensemble === undefined
       ? "the data cannot be loaded, so the server will not start"
       : "the data cannot be trusted, so this server will not vote with it";
-    add("error", `${seen}. ${tree.problem}`, adviseOnDamage({ config, dirs, isConfigured: true }), dataDir);
+    addLoss(`${seen}. ${tree.problem}`, adviseOnDamage({ config, dirs, isConfigured: true }), dataDir);
     return undefined;
   }
   checkSizes(tree, config.limits.frameBytesMax, add);
@@ -117,13 +144,24 @@ export function findMisplacedData(config: ServerConfig): string | undefined {
     : describeMisplacedData(nodeDisk, dirs);
 }
 
+/** True if a running server has neither a snapshot nor an epoch. A start takes that for a new server. */
+function isWipedWhileRunning(config: ServerConfig): boolean {
+  const { snapshots } = dataDirsOf(config);
+  // A new member that may not create a database has no files until it finds a leader.
+  if (!isLockedHere(config.storage.dataDir) || (config.ensemble && !config.storage.createDatabase)) {
+    return false;
+  }
+  return !nodeDisk.exists(snapshots) ||
+    !nodeDisk.list(snapshots).some((name) => /^(snapshot\.|log\.|currentEpoch$)/.test(name));
+}
+
 /** A server may start without a file whose inode is damaged, but can neither replace nor remove it. */
-function checkInodes(directory: string, add: AddFinding): void {
+function checkInodes(directory: string, addLoss: AddLoss): void {
   for (const path of nodeDisk.list(directory).map((name) => join(directory, name))) {
     const error = catchDiskError(() => nodeDisk.sizeOf(path));
     if (error === null || !isDiskDamage(error)) continue;
     const advice = "stop the server, unmount the file system, and repair it";
-    add("error", `this file cannot be used: ${error.reason}`, advice, path);
+    addLoss(`this file cannot be used: ${error.reason}`, advice, path);
   }
 }
 

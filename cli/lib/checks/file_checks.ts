@@ -63,7 +63,7 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
   }
   checkLock(config, pid, add);
   checkDiskSpeed(config, add);
-  checkMemory(pid, checkData(config, add)?.store.totalBytes ?? 0, add);
+  checkMemory(pid, checkData(config, add, pid)?.store.totalBytes ?? 0, add);
   const network = config.ensemble && await checkNetwork(config, timeoutMs, add);
   // With another member's id, the addresses to listen on are those of another machine.
   if (!network?.hasWrongId) await checkPorts(config, pid, add);
