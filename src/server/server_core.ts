@@ -291,7 +291,7 @@ function recordStart(recovered: Recovered, metrics: ServerMetrics, logger: Logge
   metrics.startupTxnsLoaded.record(recovered.txnsReplayed);
   logger.info("The database is loaded", {
     zxid: formatZxidOrNone(recovered.lastZxid),
-    snapshot: formatZxidOrNone(recovered.snapshotZxid),
+    snapshot: formatZxidOrNone(recovered.snapshot?.zxid ?? null),
     txnsReplayed: recovered.txnsReplayed,
     ms: Math.round(recovered.snapshotMs + recovered.replayMs),
   });

@@ -24,8 +24,10 @@ import { ServerLog, type ServerLogEffects, type ServerLogOptions } from "./log/s
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
 import { type Replay, SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
+import type { LoadedSnapshot } from "./recovery/recovery.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
+import { NeededFiles } from "./needed_files.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
 import { promoteOrRemovePendingLogs } from "./recovery/pending_log.ts";
@@ -38,8 +40,8 @@ export type DatabaseEffects =
 
 /** What {@link Database.load} found. */
 export interface Recovered extends Replay {
-  /** Zxid of the loaded snapshot; null if there is none. */
-  readonly snapshotZxid: Zxid | null;
+  /** The loaded snapshot; null if there is none. */
+  readonly snapshot: LoadedSnapshot | null;
   /** Newest zxid in the tree; {@link untrustedZxid} for a member without usable data, whose tree is empty. */
   readonly lastZxid: Zxid;
   readonly snapshotMs: number;
@@ -92,6 +94,7 @@ export class Database {
   readonly #epochs: EpochRecord;
   readonly #history: HistoryRecord;
   readonly #truncAndSnap: TruncAndSnap;
+  readonly #needed: NeededFiles;
   #use: Use = { name: "unread" };
   /** The verdict on damaged data. Null while the data is served. */
   #damage: DataVerdict | null = null;
@@ -105,7 +108,6 @@ export class Database {
     this.#options = options;
     this.#effects = effects;
     this.#otherFiles = new DiskQueue(options.disk);
-    this.survey = new FileSurvey(options, () => this.log.durableZxid);
     const { config, tree } = options;
     const { storage } = config;
     this.tree = tree;
@@ -121,6 +123,7 @@ export class Database {
         if (this.log.isBusy && tree.lastProcessedZxid > this.log.durableZxid) this.log.add({ onEnd });
         else onEnd(null);
       },
+      onWritten: (snapshot) => this.#needed.onSnapshot(snapshot),
     });
     // A standalone server has no learners.
     const countMax = config.ensemble === undefined ? 0 : storage.committedTxnsKept;
@@ -133,6 +136,7 @@ export class Database {
     });
     this.log = new ServerLog(options, {
       onDurable: (zxid) => {
+        this.#needed.onLogged(this.log.fileZxid, zxid);
         effects.onDurable(zxid);
         history.onProgress();
         steps.onDurable();
@@ -155,8 +159,22 @@ export class Database {
       committedLog: this.committedLog,
       forgetTxnsAfter: (zxid, history) => this.#forgetTxnsAfter(zxid, history),
       load: () => this.#reloadInSteps(),
-      onReplaced: () => this.#damage = null,
+      onReplaced: (txns) => {
+        this.#damage = null;
+        this.#needed.forget();
+        this.#needed.watch(this.snapshots.last!);
+        for (const { zxid } of txns) this.#needed.onLogged(txns[0].zxid, zxid);
+      },
     });
+    this.#needed = new NeededFiles({
+      ...options,
+      log: this.log,
+      snapshots: this.snapshots,
+      findServedZxid: () => this.#use.name === "serving" && !this.hasLostTxns ? tree.lastProcessedZxid : -1,
+      findSnapshotZxidMax: () =>
+        Math.max(tree.lastProcessedZxid, this.log.lastZxid, makeZxid(this.currentEpoch, 0)),
+    });
+    this.survey = new FileSurvey(options, () => this.log.durableZxid, this.#needed);
   }
 
   /** The epoch in which this server last followed or led. */
@@ -256,8 +274,9 @@ export class Database {
     const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#options;
     const isMember = ensemble !== undefined;
     const isNew = this.#isDeclaredNew;
+    this.#needed.forget();
     let recovered = this.#damage === null ? this.#inspect(isMember) : noData;
-    if (recovered.lastZxid === 0 && recovered.snapshotZxid === null && !storage.createDatabase && !isNew) {
+    if (recovered.lastZxid === 0 && recovered.snapshot === null && !storage.createDatabase && !isNew) {
       if (!isMember) throw new NoDatabaseError(explainMissingDatabase(dirs.snapshots));
       recovered = noData;
     }
@@ -279,12 +298,14 @@ export class Database {
     if (recovered === noData) return;
     yield* promoteOrRemovePendingLogs(dirs);
     if (config.storage.forceSync) {
-      yield* fsyncDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
+      yield* fsyncDataDirectory(disk, dirs, recovered.snapshot?.zxid ?? 0);
       trace?.({ kind: "durable", zxid: recovered.lastZxid });
     }
-    if (recovered.snapshotZxid !== null) return;
-    beforeFirstSnapshot?.();
-    yield* this.snapshots.takeAtOnce();
+    if (recovered.snapshot === null) {
+      beforeFirstSnapshot?.();
+      yield* this.snapshots.takeAtOnce();
+    }
+    this.#needed.watch(recovered.snapshot ?? this.snapshots.last!);
   }
 
   /** Loads the tree, and checks the data for damage. @throws If a standalone server's data is damaged. */
@@ -306,7 +327,8 @@ export class Database {
         [loadedMs, lastZxid] = [clock.monotonicMs(), tree.lastProcessedZxid];
         this.committedLog.clear(lastZxid);
       },
-      onTxn: (zxid, bytes, start, end) => {
+      onTxn: (zxid, bytes, start, end, logZxid) => {
+        this.#needed.onLogged(logZxid, zxid);
         if (counterOf(zxid) === 1) firstTxns.push([epochOf(zxid), lastZxid, fingerprintTxn(bytes, start)]);
         this.committedLog.append(zxid, bytes, start, end);
         lastZxid = zxid;
@@ -335,15 +357,8 @@ export class Database {
     }
     for (const first of firstTxns) this.#history.onEpoch(...first);
     const times = { snapshotMs: loadedMs - startMs, replayMs: clock.monotonicMs() - loadedMs };
-    const snapshotZxid = snapshot?.zxid ?? null;
-    const newLogs = listByZxid(disk, dirs.logs, "log").filter(({ zxid }) => zxid > (snapshotZxid ?? 0));
-    return {
-      snapshotZxid,
-      lastZxid: verdict.zxid,
-      txnsReplayed,
-      logsSinceSnapshot: newLogs.length,
-      ...times,
-    };
+    const newLogs = listByZxid(disk, dirs.logs, "log").filter(({ zxid }) => zxid > (snapshot?.zxid ?? 0));
+    return { snapshot, lastZxid: verdict.zxid, txnsReplayed, logsSinceSnapshot: newLogs.length, ...times };
   }
 
   /** The newest txn that survives a power cut; 0 without fsyncs. */
@@ -499,6 +514,7 @@ export class Database {
     assert(this.#use.name === "idle", "a TRUNC or SNAP begins only while the database is idle");
     const old = { summary: this.summary, damage: this.#damage };
     this.#use = { name: "changing", old };
+    this.#needed.forget();
     this.#queueLogStep(makeWork(old), (error, result) => {
       this.#use = { name: "idle" };
       done(error, result);
@@ -586,6 +602,7 @@ export class Database {
   }
 
   *#closeFiles(): DiskWork {
+    this.#needed.forget();
     this.#truncAndSnap.stopSnapshots();
     yield* this.log.closeInSteps();
     this.#history.close();
@@ -607,7 +624,7 @@ export class Database {
 }
 
 const noData: Recovered = {
-  snapshotZxid: null,
+  snapshot: null,
   lastZxid: untrustedZxid,
   txnsReplayed: 0,
   logsSinceSnapshot: 0,

@@ -4,6 +4,7 @@ import { DiskQueue, type DiskWork, fileCall, type ReadWork } from "./disk_work.t
 import { joinPath, listByZxidInSteps } from "./file_names.ts";
 import { findReplacedDirectories } from "./recovery/moved_files.ts";
 import { DiskError } from "../base/disk.ts";
+import type { NeededFiles } from "./needed_files.ts";
 
 /** Pause between two scans of the data directories, in ms: a minimum, plus some time for each file. */
 const pauseMsMin = 1000;
@@ -14,7 +15,7 @@ const idleFactor = 10;
 /**
  * What status commands tell of a server's files. Even a listing can block on a disk that hangs, and that is
  * when monitoring must answer. So the directories are read in the background, and the figures may be some
- * seconds old.
+ * seconds old. Each scan begins with a look for the files that the next start needs.
  */
 export class FileSurvey {
   snapshotDirBytes = 0;
@@ -29,8 +30,14 @@ export class FileSurvey {
   #lastMs = -Infinity;
   readonly #durableZxid: () => Zxid;
   #lastZxid: Zxid = -1;
+  readonly #needed: Pick<NeededFiles, "look" | "hasMissing">;
 
-  constructor({ disk, dirs }: DataFiles, durableZxid: () => Zxid) {
+  constructor(
+    { disk, dirs }: DataFiles,
+    durableZxid: () => Zxid,
+    needed: Pick<NeededFiles, "look" | "hasMissing">,
+  ) {
+    this.#needed = needed;
     this.#durableZxid = durableZxid;
     this.#dirs = dirs;
     this.#queue = new DiskQueue(disk);
@@ -40,10 +47,12 @@ export class FileSurvey {
   refresh(nowMs: number): void {
     const zxid = this.#durableZxid();
     const pauseMs = Math.max(pauseMsMin, this.#files * pauseMsPerFile);
-    const dueMs = this.#lastMs + (zxid === this.#lastZxid ? idleFactor * pauseMs : pauseMs);
+    const isIdle = zxid === this.#lastZxid && !this.#needed.hasMissing;
+    const dueMs = this.#lastMs + (isIdle ? idleFactor * pauseMs : pauseMs);
     if (this.#queue.isBusy || nowMs < dueMs) return;
     this.#lastZxid = zxid;
     this.#lastMs = nowMs;
+    this.#queue.add(this.#needed.look());
     this.#queue.add(this.#scanDirectories());
   }
 

@@ -31,7 +31,7 @@
  * the snapshot could not be written while it arrived, step 5 writes it from the tree.
  */
 import { assert } from "../base/assert.ts";
-import type { CommittedLog } from "../consensus/committed_log.ts";
+import type { CommittedLog, LoggedEntry } from "../consensus/committed_log.ts";
 import { asFullyCommitted, compareHistories, findLostTxns, type HistoryUpTo } from "../consensus/history.ts";
 import type { DataSummary, History } from "../protocol/data_summary.ts";
 import { epochOf, type Zxid, zxidToHex } from "../protocol/zxid.ts";
@@ -43,6 +43,7 @@ import type { ServerLog, ServerLogOptions } from "./log/server_log.ts";
 import { truncateData } from "./log/truncation.ts";
 import { makeOldFilesDirName, moveAllExcept, MovedFiles, redundantEnding } from "./recovery/moved_files.ts";
 import { promoteOrRemovePendingLogs, writePendingLog } from "./recovery/pending_log.ts";
+import type { LoadedSnapshot } from "./recovery/recovery.ts";
 import { removeSyncMarker, writeSyncMarker } from "./recovery/sync_marker.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
@@ -71,9 +72,12 @@ export interface TruncAndSnapOptions extends ServerLogOptions {
    */
   forgetTxnsAfter(zxid: Zxid, history?: History): DiskWork;
   /** Loads the tree from the disk, and fsyncs the files that it read. */
-  load(): DiskWork<{ readonly lastZxid: Zxid; readonly snapshotZxid: Zxid | null }>;
-  /** The leader's data has replaced the files, so they are no longer damaged. */
-  onReplaced(): void;
+  load(): DiskWork<{ readonly lastZxid: Zxid; readonly snapshot: LoadedSnapshot | null }>;
+  /**
+   * The leader's data has replaced the files, so they are no longer damaged.
+   * @param txns Those in the log after the leader's snapshot.
+   */
+  onReplaced(txns: readonly LoggedEntry[]): void;
 }
 
 /** The data of this server before a TRUNC or SNAP. */
@@ -117,7 +121,7 @@ export class TruncAndSnap {
         const loaded = yield* this.#options.load();
         if (loaded.lastZxid <= zxid) return true;
         // Where logs overlap, as after a restored backup, other logs may have the same txns.
-        yield* log.truncate(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
+        yield* log.truncate(zxid, { searchFrom: loaded.snapshot?.zxid ?? 0, moved });
       }
     } catch (error) {
       if (!(error instanceof CorruptLogError)) throw error;
@@ -154,7 +158,7 @@ export class TruncAndSnap {
       committedLog.appendWithoutCopy(entry);
     }
     yield* removeSyncMarker(dirs);
-    this.#options.onReplaced();
+    this.#options.onReplaced(received?.txns ?? []);
     trace?.({ kind: "durable", zxid });
     log.continueAfter(zxid);
     this.#logReplacement(old, leader, moved);

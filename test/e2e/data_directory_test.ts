@@ -1,6 +1,6 @@
 /** Starts the compiled server on unusual data directories: Apache's, copies, and those of long use. */
 import { expect, test } from "bun:test";
-import { copyFileSync, cpSync, readdirSync, renameSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempPath } from "../kit/temporary.ts";
@@ -22,6 +22,23 @@ test("a standalone server continues after its 2^32nd txn, and can be restarted t
     await session.close();
     await server.stop(round === 1 ? "SIGKILL" : "SIGTERM");
   }
+});
+
+test("a server whose logs are deleted names them, and has all znodes after a kill", async () => {
+  const dataDir = makeTempPath();
+  const first = await startServer({ cfg: null, dataDir });
+  const writer = await WireSession.open(first);
+  await writer.create("/before");
+  const log = join(dataDir, "version-2", "log.1");
+  rmSync(log);
+  await writer.create("/meanwhile");
+  await until("the snapshot", () => first.log().includes("no longer needs the missing files") || undefined);
+  expect(first.log()).toContain(log);
+  await writer.create("/after");
+  await first.stop("SIGKILL");
+  const reader = await WireSession.open(await startServer({ cfg: null, dataDir }));
+  for (const path of ["/before", "/meanwhile", "/after"]) expect((await reader.exists(path)).name).toBe("OK");
+  await reader.close();
 });
 
 test("a copy of a log in the data directory brings back no old values", async () => {

@@ -30,8 +30,8 @@ export const knownBugs: readonly Mutation[] = [
   {
     bug: "a learner is synchronized across a hole between two epochs of the log (2846)",
     file: "src/storage/log/log_history.ts",
-    from: "    if (gapEnd > this.#learnerZxid) {\n",
-    to: "    if (gapEnd < -1) {\n",
+    from: "    if (gapEnd > this.#learnerZxid ||",
+    to: "    if (gapEnd < -1 ||",
     noticedBy: ["test/unit/storage/database_test.ts#ends at a gap"],
   },
   {

@@ -5,9 +5,23 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a server votes with txns that it read and never fsynced",
     file: "src/storage/database.ts",
-    from: "      yield* fsyncDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);\n",
+    from: "      yield* fsyncDataDirectory(disk, dirs, recovered.snapshot?.zxid ?? 0);\n",
     to: "",
     noticedBy: ["killed-before-its-fsync"],
+  },
+  {
+    bug: "a snapshot replaces a deleted log, and lacks txns that the server has acknowledged",
+    file: "src/storage/needed_files.ts",
+    from: "findServedZxid() >= missingZxid",
+    to: "findServedZxid() >= 0",
+    noticedBy: ["test/unit/storage/needed_files_test.ts"],
+  },
+  {
+    bug: "a learner whose last txn lies in a deleted log is truncated, and never gets that log's txns",
+    file: "src/storage/log/log_history.ts",
+    from: " || (zxid > this.#learnerZxid && lacksTxns(before, reader))",
+    to: "",
+    noticedBy: ["test/unit/storage/needed_files_test.ts"],
   },
   {
     bug: "a write that has waited for the disk takes back a recalled epoch",

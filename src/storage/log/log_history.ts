@@ -6,7 +6,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { CorruptLogError } from "../errors.ts";
 import { listByZxid } from "../file_names.ts";
-import { LogReader, sumLogBytesFrom } from "./log_reader.ts";
+import { lacksTxns, LogReader, sumLogBytesFrom } from "./log_reader.ts";
 
 /** What {@link openHistory} needs. */
 export interface HistoryOptions extends DataFiles {
@@ -79,11 +79,13 @@ class LogHistory implements HistoryReader {
     }
     const { zxid, previousZxid } = reader;
     const gapEnd = this.#findGapBefore(zxid);
-    if (gapEnd > this.#learnerZxid) {
+    const before = previousZxid < 0 ? -1 : Math.max(previousZxid, gapEnd);
+    // The reader notices no gap before its first txn, and the learner's zxid may lie in a deleted log.
+    if (gapEnd > this.#learnerZxid || (zxid > this.#learnerZxid && lacksTxns(before, reader))) {
       this.isBroken = true;
       return null;
     }
-    this.before = previousZxid < 0 ? -1 : Math.max(previousZxid, gapEnd);
+    this.before = before;
     return { zxid, bytes: reader.bytes, start: reader.start, end: reader.end };
   }
 

@@ -47,6 +47,11 @@ export class LogReader extends LogFileReader {
     );
   }
 
+  /** The zxid in the name of the log that has the current txn. */
+  get fileZxid(): Zxid {
+    return this.#files[this.#nextFile - 1].zxid;
+  }
+
   /**
    * Moves to the next txn.
    *

@@ -92,6 +92,8 @@ export interface LogCounters {
  */
 export class LogWriter {
   readonly counters: LogCounters = { fsyncs: 0, lastFsyncMs: 0, txns: 0 };
+  /** The zxid in the name of the file that was begun last; -1 before the first. */
+  fileZxid: Zxid = -1;
 
   readonly #options: LogWriterOptions;
   readonly #buffer: LogEntryBuffer;
@@ -103,6 +105,7 @@ export class LogWriter {
   #inFlight: LogBatch | null = null;
   #startMs = 0;
   #isFlushAsked = false;
+  #isCloseAsked = false;
   /** Set while {@link closeInSteps} waits for a batch. */
   #onBatchEnded: WorkDone | null = null;
   #lastAppended: Zxid = -1;
@@ -126,6 +129,10 @@ export class LogWriter {
   /** True while a batch is being written and fsynced. {@link LogEffects} is told when the batch ends. */
   get isFsyncInFlight(): boolean {
     return this.#inFlight !== null;
+  }
+
+  get hasOpenFile(): boolean {
+    return this.#file !== null;
   }
 
   /** Bytes of txns in memory, including the batch in flight. */
@@ -162,6 +169,12 @@ export class LogWriter {
     assert(!this.busy, "all txns are durable before the log is changed");
     this.#closeCurrentFile();
     this.#lastAppended = -1;
+  }
+
+  /** Closes the current file, now or when the batch in flight ends. The next batch starts a new file. */
+  closeFile(): void {
+    if (this.isFsyncInFlight) this.#isCloseAsked = true;
+    else this.#closeCurrentFile();
   }
 
   /** Writes and fsyncs the appended txns, and closes the files. Later txns are ignored. */
@@ -202,6 +215,7 @@ export class LogWriter {
     const path = joinPath(directory, logName(firstZxid));
     yield* this.#next.renameTo(path, "header");
     this.#file = new LogFile(yield* fileCall({ op: "open", path, mode: "write" }), preallocBytes);
+    this.fileZxid = firstZxid;
     logger.debug("Starting a new txn log", { path });
   }
 
@@ -222,6 +236,7 @@ export class LogWriter {
     this.#txnsSinceSnapshot += txns;
     if (this.#options.forceSync) this.#countFsync();
     if (this.#state === "open") this.#rollIfDue();
+    if (this.#isCloseAsked) this.#closeCurrentFile();
     this.#options.effects.onDurable(lastZxid);
   }
 
@@ -229,6 +244,7 @@ export class LogWriter {
   #refuse({ firstZxid }: LogBatch, error: DiskError): void {
     this.#buffer.clear();
     this.#lastAppended = -1;
+    if (this.#isCloseAsked) this.#closeCurrentFile();
     this.#options.effects.onRefused(firstZxid, error);
   }
 
@@ -267,6 +283,7 @@ export class LogWriter {
     this.#rolledBytes += this.#file?.fileBytes ?? 0;
     this.#file?.close();
     this.#file = null;
+    this.#isCloseAsked = false;
   }
 
   #countFsync(): void {

@@ -58,6 +58,8 @@ export class ServerLog implements LogEffects {
   durableZxid: Zxid = -1;
   /** The newest txn that was appended. `durableZxid <= lastZxid` */
   lastZxid: Zxid = -1;
+  /** The highest txn that was refused. A log may have had it for a moment. */
+  refusedZxidMax: Zxid = -1;
   readonly recentFsyncs = new RecentFsyncs();
   readonly #options: ServerLogOptions;
   readonly #effects: ServerLogEffects;
@@ -83,6 +85,16 @@ export class ServerLog implements LogEffects {
 
   get lastFsyncMs(): number {
     return this.#writer.counters.lastFsyncMs;
+  }
+
+  /** See {@link LogWriter.fileZxid}. */
+  get fileZxid(): Zxid {
+    return this.#writer.fileZxid;
+  }
+
+  /** The zxid in the name of the open file; null if none is open. */
+  get openZxid(): Zxid | null {
+    return this.#writer.hasOpenFile ? this.fileZxid : null;
   }
 
   /** True while an appended txn is neither durable nor refused, or a step has not ended. */
@@ -186,6 +198,7 @@ export class ServerLog implements LogEffects {
     this.#queuedBytes = 0;
     if (firstZxid < Infinity) {
       this.#options.trace?.({ kind: "refuse", zxid: firstZxid });
+      this.refusedZxidMax = Math.max(this.refusedZxidMax, this.lastZxid);
       this.lastZxid = this.durableZxid;
       this.#refusedBy = error;
       this.#effects.onRefused(firstZxid, error);
@@ -228,6 +241,11 @@ export class ServerLog implements LogEffects {
   releaseFiles(): void {
     assert(!this.#hasWaitingTxns, "all txns are durable before the log is changed");
     this.#writer.roll();
+  }
+
+  /** See {@link LogWriter.closeFile}. The log may be busy. */
+  closeFile(): void {
+    this.#writer.closeFile();
   }
 
   onDurable(lastZxid: Zxid): void {

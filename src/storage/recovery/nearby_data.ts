@@ -49,7 +49,7 @@ function findNearbyData(disk: DiskReader, dirs: DataDirs): string[] {
 
 /** Summary of the data that a server loaded at startup. */
 interface Loaded {
-  readonly snapshotZxid: Zxid | null;
+  readonly snapshot: object | null;
   readonly lastZxid: Zxid;
   readonly isMember: boolean;
 }
@@ -62,12 +62,12 @@ interface Loaded {
  *   {@link describeMisplacedData} finds something.
  */
 export function checkNearbyData(disk: DiskReader, dirs: DataDirs, loaded: Loaded, logger: Logger): void {
-  const { snapshotZxid, lastZxid, isMember } = loaded;
+  const { snapshot, lastZxid, isMember } = loaded;
   if (lastZxid === 0 && !isMember) {
     const problem = describeMisplacedData(disk, dirs);
     if (problem !== undefined) throw new DataDirectoryError(problem);
   }
-  if (lastZxid === 0 && snapshotZxid === null) warnOfNearbyData(disk, dirs, logger);
+  if (lastZxid === 0 && snapshot === null) warnOfNearbyData(disk, dirs, logger);
   else if (!isMember && !hasFilesOfKind(disk, dirs.logs, "log")) warnOfNearbyLogs(disk, dirs, logger);
 }
 

@@ -38,8 +38,11 @@ export interface RecoveryOptions extends DataFiles {
   onDamage?(damage: RecoveryError | CorruptLogError): void;
   /** Called before replay begins, with the snapshot that was loaded; null if there is none. */
   onSnapshot?(snapshot: LoadedSnapshot | null): void;
-  /** Called after each replayed txn. `bytes[start, end)` is valid until the next call. */
-  onTxn?(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void;
+  /**
+   * Called after each replayed txn. `bytes[start, end)` is valid until the next call.
+   * @param logZxid The zxid in the name of its log.
+   */
+  onTxn?(zxid: Zxid, bytes: Uint8Array, start: number, end: number, logZxid: Zxid): void;
 }
 
 export interface LoadedSnapshot {
@@ -184,7 +187,7 @@ function replay(options: RecoveryOptions, unusable: UnusableSnapshots): void {
         );
       }
       unusable.onReplayed(reader.zxid);
-      options.onTxn?.(reader.zxid, reader.bytes, reader.start, reader.end);
+      options.onTxn?.(reader.zxid, reader.bytes, reader.start, reader.end, reader.fileZxid);
     }
   } catch (error) {
     if (error instanceof MissingTxnsError) unusable.onGap(error.before);

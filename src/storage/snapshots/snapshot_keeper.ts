@@ -6,7 +6,7 @@ import type { DiskError } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { DiskQueue, type DiskWork, runLater } from "../disk_work.ts";
-import type { Compression } from "../file_names.ts";
+import { type Compression, joinPath, snapshotName } from "../file_names.ts";
 import { computeFirstPurgeDelay } from "./first_purge.ts";
 import { purgeFiles, type PurgeRules } from "./purge.ts";
 import { SnapshotExport } from "./snapshot_export.ts";
@@ -28,11 +28,14 @@ export interface SnapshotKeeperOptions extends DataFiles {
   /** See SnapshotWriterOptions. */
   schedule(work: () => void): void;
   whenLogged?(done: (error: DiskError | null) => void): void;
+  /** Called for each snapshot that is complete and durable. */
+  onWritten?(snapshot: LastSnapshot): void;
 }
 
 /** A complete snapshot, and when it was finished in ms since 1970. */
 export interface LastSnapshot {
   readonly zxid: Zxid;
+  readonly path: string;
   readonly timeMs: number;
 }
 
@@ -64,6 +67,11 @@ export class SnapshotKeeper {
   constructor(options: SnapshotKeeperOptions) {
     this.#options = { ...options, directory: options.dirs.snapshots, queue: new DiskQueue(options.disk) };
     this.#purges = new DiskQueue(options.disk);
+  }
+
+  /** True while a snapshot of {@link take} is being written. */
+  get isWriting(): boolean {
+    return this.#writing !== null;
   }
 
   /** Writes a whole snapshot in one go. A new database needs one before its first txn. @throws {DiskError} */
@@ -170,7 +178,9 @@ export class SnapshotKeeper {
   }
 
   #onWritten(zxid: Zxid): void {
-    this.last = { zxid, timeMs: this.#options.clock.wallMs() };
+    const { clock, directory, compression, onWritten } = this.#options;
+    this.last = { zxid, path: joinPath(directory, snapshotName(zxid, compression)), timeMs: clock.wallMs() };
+    onWritten?.(this.last);
   }
 
   /** @param done Called with the delay until the first purge after startup, in ms. */

@@ -8,7 +8,10 @@ test("the figures follow the files within a second after a txn, and within ten o
   const dirs = { snapshots: "/data/version-2", logs: "/logs/version-2" };
   disk.put(`${dirs.snapshots}/snapshot.0`, new Uint8Array(7));
   let zxid = 0;
-  const survey = new FileSurvey({ disk, dirs, logger: silentLogger }, () => zxid);
+  const survey = new FileSurvey({ disk, dirs, logger: silentLogger }, () => zxid, {
+    *look() {},
+    hasMissing: false,
+  });
   const logBytesAt = (second: number) => {
     disk.put(`${dirs.logs}/log.5`, new Uint8Array(second));
     survey.refresh(second * 1000);
