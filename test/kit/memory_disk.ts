@@ -292,6 +292,25 @@ export class MemoryDisk implements Disk {
     directory.durable.delete(name);
   }
 
+  /**
+   * Removes a file as another program does: no fault applies, and open handles keep working.
+   * @returns A function that puts the file back durably, unless another file has its name by then.
+   */
+  unlink(path: string): () => void {
+    const node = this.#fileAt(path, "unlinking");
+    const [directory, name] = this.#parentOf(path, "unlinking");
+    this.#forget(node);
+    let isBack = false;
+    directory.change((entries) => isBack || entries.delete(name));
+    return () => {
+      if (directory.visible.has(name)) return;
+      isBack = true;
+      directory.visible.set(name, node);
+      directory.durable.set(name, node);
+      this.#usedBytes += (node.blocks.size + 1) * blockBytes;
+    };
+  }
+
   list(directory: string): string[] {
     this.#begin("list", directory, "listing");
     return [...this.#directoryAt(directory, "listing").visible.keys()];

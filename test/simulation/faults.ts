@@ -5,6 +5,7 @@ import { ConfigError } from "../../src/config/config_error.ts";
 import { flipDigest, flipStat, flipValue } from "../kit/bad_memory.ts";
 import { znodesOf } from "./checkers/equal_trees.ts";
 import { sendCrowd } from "./clients/crowd.ts";
+import { DeletedFiles } from "./deleted_files.ts";
 import { DiskDamage } from "./disk_damage.ts";
 import { ports, serverLine } from "./sim_config.ts";
 import type { SimEnsemble } from "./sim_ensemble.ts";
@@ -37,6 +38,7 @@ export class Faults {
   readonly #foreignMachine: ReturnType<SimEnsemble["addForeignMachine"]>;
   readonly #tell: (what: string) => void;
   readonly #damage: DiskDamage;
+  readonly #deletedFiles: DeletedFiles;
   /** Servers that lose power in their next synchronization, after so many disk calls. */
   readonly #crashesInSync = new Map<SimServer, number>();
   /** A former leader that is cut off until another one is elected. */
@@ -55,6 +57,7 @@ export class Faults {
     this.#chance = ensemble.chance.fork();
     this.#foreignMachine = ensemble.addForeignMachine();
     this.#damage = new DiskDamage(ensemble, this.#chance.fork());
+    this.#deletedFiles = new DeletedFiles(ensemble, this.#chance);
     ensemble.listeners.push({ onTrace: (server, event) => this.#onTrace(server, event) });
     ensemble.restartMs = () => this.#isOver ? 10 : this.#chance.exponential(this.#parameters.faultMs);
   }
@@ -62,6 +65,11 @@ export class Faults {
   /** See {@link DiskDamage.hasLostAfter}. */
   hasLostAfter(zxid: number): boolean {
     return this.#damage.hasLostAfter(zxid);
+  }
+
+  /** See {@link DeletedFiles.demandRepairs}. */
+  demandRepairs(): void {
+    this.#deletedFiles.demandRepairs();
   }
 
   /** Draws the time of the first fault of each kind. */
@@ -180,6 +188,8 @@ export class Faults {
         if (what !== null) this.#tell(what);
         return;
       }
+      case "deleteFiles":
+        return this.#tell(`server ${server.id} loses [${this.#deletedFiles.strike(server).join(" ")}]`);
       case "failRead":
         return this.#failDisk(server, "read", "EIO");
       case "hangSync":

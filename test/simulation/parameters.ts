@@ -39,6 +39,7 @@ export const faultKinds = [
   "slowDisk",
   "crowd",
   "badMemory",
+  "deleteFiles",
 ] as const;
 
 /** One of {@link faultKinds}. */
@@ -60,6 +61,7 @@ const specialKinds: ReadonlySet<FaultKind> = new Set([
   "slowDisk",
   "crowd",
   "badMemory",
+  "deleteFiles",
 ]);
 
 /** How often each kind happens in a run in which nothing fails. */
@@ -260,6 +262,8 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   const fitsCrowds = drawn.windowBytes >= 16_384 && drawn.dripChance === 0 && drawn.snapCount >= 50;
   if (fitsCrowds) faults.crowd = chance.pick([0, 15, 30]);
   faults.badMemory = chance.happens(0.15) ? chance.pick([15, 60]) : 0;
+  // With both, a server could lose the very files that show the other loss.
+  if (faults.damageDisk === 0) faults.deleteFiles = chance.pick([0, 0, 20, 80]);
   return {
     ...drawn,
     restsAtHealing,

@@ -188,6 +188,12 @@ export class SimEnsemble {
     }
   }
 
+  /** Another program deletes a file of a running server. @returns A function that puts the file back. */
+  deleteFile(server: SimServer, path: string): () => void {
+    for (const checker of this.#checkers) checker.onFileDeleted?.(server.id, path);
+    return server.disk.unlink(path);
+  }
+
   /** Faulty memory changes the tree of a running server. */
   changeMemory(server: SimServer, change: (tree: DataTree) => void): void {
     change(server.tree!);
@@ -374,7 +380,7 @@ export class SimEnsemble {
       for (const listener of this.listeners) listener.onTrace?.(server, event);
     },
     onLog: (server, level, message, fields) => {
-      for (const checker of this.#checkers) checker.onLog?.(server.id, message);
+      for (const checker of this.#checkers) checker.onLog?.(server.id, message, fields);
       for (const listener of this.listeners) listener.onLog?.(server, level, message, fields);
     },
     onStarted: (server) => {

@@ -217,6 +217,7 @@ function heal(
   if (ensemble.violations.length > 0) return false;
   if (isQuiet) ensemble.judgeQuiet();
   else ensemble.report("Progress", `${busyWith(ensemble)}, ${quietMs} ms after the clients came to rest`);
+  faults.demandRepairs();
   return false;
 }
 

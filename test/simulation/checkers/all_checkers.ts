@@ -25,6 +25,7 @@ import { LinearizableWrites } from "./linearizable_writes.ts";
 import { LocalPrimaryOrder } from "./local_primary_order.ts";
 import { MirrorHasNoSay } from "./mirror_has_no_say.ts";
 import { type Disks, OnlyDamageIsDistrusted } from "./only_damage_is_distrusted.ts";
+import { OnlyDeletedFilesAreMissed } from "./only_deleted_files_are_missed.ts";
 import { OnlyContainersVanish } from "./only_containers_vanish.ts";
 import { OwnReplies } from "./own_replies.ts";
 import { PeersSpeakProtocol } from "./peers_speak_protocol.ts";
@@ -143,6 +144,7 @@ export function allCheckers(
     ...(isAlone ? [] : ofEpochs),
     make((fail) => new Epochs(fail)),
     make((fail) => new OnlyDamageIsDistrusted(ensemble.disks, fail)),
+    make((fail) => new OnlyDeletedFilesAreMissed(fail)),
     make((fail) => new PrefixConsistency(history, fail)),
     make((fail) => new Agreement(history, fail)),
     make((fail) => new TotalOrder(history, fail)),

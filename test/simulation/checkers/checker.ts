@@ -1,3 +1,4 @@
+import type { LogFields } from "../../../src/base/log.ts";
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import type { Endpoint } from "../machine/sim_connection.ts";
 import type { Operation } from "../clients/operation.ts";
@@ -54,7 +55,9 @@ export interface Checker {
   onMemoryChanged?(server: number): void;
   /** It has found such a change, and ends. */
   onHalted?(server: number, error: Error): void;
-  onLog?(server: number, message: string): void;
+  /** Another program has deleted a file of the running server. */
+  onFileDeleted?(server: number, path: string): void;
+  onLog?(server: number, message: string, fields: LogFields): void;
   onTrace?(server: number, event: TraceEvent): void;
   onClient?(event: ClientEvent): void;
   /** All faults are healed and everything is quiet. */

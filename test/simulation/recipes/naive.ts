@@ -149,5 +149,5 @@ export const naivePlays: Readonly<
     seed: 40,
   },
   "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 4 },
-  "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 72 },
+  "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 83 },
 };

@@ -50,6 +50,7 @@ import { zookeeper569 } from "./zookeeper_569.ts";
 import { zookeeper764 } from "./zookeeper_764.ts";
 import { zookeeper790 } from "./zookeeper_790.ts";
 import { epochOfAnEmptiedDisk, forgottenEpoch } from "./forgotten_epoch.ts";
+import { deletedLogs } from "./deleted_logs.ts";
 import { fullDiskHeals } from "./full_disk_heals.ts";
 import { lateWriteOfAClosedSession } from "./late_write_of_a_closed_session.ts";
 import { readAfterALostReply } from "./read_after_a_lost_reply.ts";
@@ -186,6 +187,7 @@ export const scenarios: readonly Scenario[] = [
   ...sickServers,
   ...grayFailures,
   ...blockedFiles,
+  ...deletedLogs,
   ...inheritedWrites,
   powerCutDuringASnap,
   ...unfitWinners,
