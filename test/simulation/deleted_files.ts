@@ -30,7 +30,7 @@ export class DeletedFiles {
   readonly #chance: Chance;
   /** The files that would be put back. */
   readonly #deletions = new Map<SimServer, Deletion[]>();
-  /** Servers that may load their tree from the disk before they serve again. */
+  /** Servers that may read their files before they serve again. */
   readonly #mayReload = new Set<SimServer>();
 
   constructor(ensemble: SimEnsemble, chance: Chance) {
@@ -94,17 +94,23 @@ export class DeletedFiles {
   #onTrace(server: SimServer, event: TraceEvent): void {
     if (event.kind === "established" || event.kind === "upToDate") this.#mayReload.delete(server);
     if (event.kind === "refuse" || (event.kind === "receive" && ["TRUNC", "SNAP"].includes(event.packet))) {
-      this.#mayReload.add(server);
-      this.#putBack(server);
+      this.#beforeReading(server);
     }
   }
 
   #onLog(server: SimServer, message: string, { file }: LogFields): void {
+    // After a failed fsync the server truncates its log. Otherwise the file would return with unsafe txns.
+    if (message.endsWith("the server must stop")) this.#beforeReading(server);
     const deletions = this.#deletions.get(server);
     if (deletions === undefined) return;
     if (message === repairedText) this.#deletions.set(server, deletions.filter((each) => !each.isReported));
     if (message !== missingFileText) return;
     for (const deletion of deletions) deletion.isReported ||= deletion.path === file;
+  }
+
+  #beforeReading(server: SimServer): void {
+    this.#mayReload.add(server);
+    this.#putBack(server);
   }
 
   #putBack(server: SimServer): void {
