@@ -9,6 +9,7 @@ import { runProcess, runProcessSync } from "../kit/process.ts";
 import { type RunningServer, type ServerOptions, startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { TerminalRun } from "../kit/terminal.ts";
+import { writeKeyStore } from "../kit/tls_crowd.ts";
 import { until } from "../kit/wait.ts";
 import { startZoon, zoonBinary } from "../kit/zoon.ts";
 
@@ -32,6 +33,10 @@ const visit = (url: string) =>
   fetch(`${url}/api/znode?path=/`, { keepalive: false }).then(({ status }) => status, () => 0);
 
 const logs = (server: RunningServer, pattern: RegExp) => until(`${pattern}`, () => pattern.test(server.err));
+
+function killWorker({ pid }: RunningServer): void {
+  process.kill(Number(readSystemFile(`/proc/${pid}/task/${pid}/children`)), "SIGKILL");
+}
 
 async function expectCleanStop(server: RunningServer): Promise<void> {
   await using zk = await connect(server.address);
@@ -85,12 +90,29 @@ describe.skipIf(!isLinux)("the executable", () => {
     const server = await startServer({ cfg: null, zoon: [zoon], flags: ["--workers", "2"] });
     await logs(server, /A worker serves/);
     const allow = hinder(zoon, server.pid);
-    process.kill(Number(readSystemFile(`/proc/${server.pid}/task/${server.pid}/children`)), "SIGKILL");
+    killWorker(server);
     await logs(server, reason);
     allow();
     await logs(server, /A worker serves[^]*A worker serves/);
     await expectCleanStop(server);
   });
+});
+
+test.skipIf(!isLinux)("a worker that restarts while the key store is missing is started again", async () => {
+  const store = writeKeyStore(makeTempPath(), "P-256");
+  const cfg = {
+    "client.portUnification": "true",
+    "ssl.keyStore.location": store,
+    "ssl.trustStore.location": store,
+  };
+  const server = await startServer({ cfg, flags: ["--workers", "2"] });
+  await logs(server, /A worker serves/);
+  renameSync(store, `${store}.old`);
+  killWorker(server);
+  await logs(server, /A worker is stopping because it cannot continue .*there is no such file/);
+  renameSync(`${store}.old`, store);
+  await logs(server, /A worker serves[^]*A worker serves/);
+  await expectCleanStop(server);
 });
 
 describe.skipIf(process.platform === "win32")("the directory for temporary files", () => {

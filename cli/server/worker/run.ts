@@ -1,3 +1,4 @@
+import type { Logger } from "../../../src/base/log.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { openStderrLog } from "../../../src/io/log_sink.ts";
 import { removePlace } from "../../../src/io/network/private_socket.ts";
@@ -18,7 +19,7 @@ import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 export async function runServerWorker(): Promise<void> {
   let isOver = false;
   let end!: () => void;
-  const ended = new Promise<"ended">((resolve) => end = () => resolve("ended"));
+  const ended = new Promise<void>((resolve) => end = () => resolve());
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, end);
   // `systemctl kill` and `pkill` send a signal to all processes. Only the main process acts on these.
   for (const signal of ["SIGHUP", ...operatorSignals] as const) process.on(signal, () => {});
@@ -28,24 +29,33 @@ export async function runServerWorker(): Promise<void> {
   });
   const { logger: sink, drain } = openStderrLog(orders.logLevel, orders.logFormat);
   const logger = createWorkerLogger(sink, orders.index);
-  let server: ReturnType<typeof serveAsWorker>;
-  try {
-    server = serveAsWorker(orders, logger);
-  } catch (error) {
-    // A certificate may be half renewed. The main process starts another worker.
-    throw error instanceof ConfigError ? wrongUsage(`worker ${orders.index}: ${error.message}`) : error;
-  }
-
-  const failure = await Promise.race([ended, server.failed]);
-  if (failure instanceof Error) {
+  const failure = await serveUntil(ended, orders, logger);
+  if (failure !== undefined) {
     logger.error("A worker is stopping because it cannot continue", { error: failure.message });
-  } else {
-    server.stop();
   }
   await drain();
   // Remove the socket: a killed main process leaves it behind, and a stopping one no longer needs it.
   if (isOver) removePlace(orders.socket);
-  process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
+  process.exit(failure === undefined ? ExitCode.done : ExitCode.failed);
+}
+
+/** @returns The error that has ended the worker, if there is one. */
+async function serveUntil(
+  ended: Promise<void>,
+  orders: WorkerOrders,
+  logger: Logger,
+): Promise<Error | undefined> {
+  try {
+    const server = serveAsWorker(orders, logger);
+    const failure = await Promise.race([ended, server.failed]);
+    if (failure instanceof Error) return failure;
+    server.stop();
+    return undefined;
+  } catch (error) {
+    // A certificate may be half renewed. The main process then starts another worker.
+    if (error instanceof ConfigError) return error;
+    throw error;
+  }
 }
 
 async function readAndCheckOrders(onEnd: () => void): Promise<WorkerOrders> {

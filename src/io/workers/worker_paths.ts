@@ -1,5 +1,5 @@
 /** Workers run in the root directory, so each file that they read needs an absolute path. */
-import { resolve } from "node:path";
+import { isAbsolute } from "node:path";
 import type { ServerConfig } from "../../config/server_config.ts";
 import type { DialStores, StoreFile } from "../../config/tls_config.ts";
 
@@ -12,7 +12,7 @@ export function resolveWorkerFiles(config: ServerConfig): ServerConfig {
       ...tls,
       ...resolveStores(tls),
       dialStores: tls.dialStores && resolveStores(tls.dialStores),
-      revokedPath: tls.revokedPath && resolve(tls.revokedPath),
+      revokedPath: tls.revokedPath && toAbsolute(tls.revokedPath),
     },
     auth: { ...auth, sasl: sasl && { ...sasl, kerberos } },
   };
@@ -22,7 +22,7 @@ export function resolveWorkerFiles(config: ServerConfig): ServerConfig {
 export function resolveWorkerVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return {
     ...env,
-    KRB5_CONFIG: env.KRB5_CONFIG?.replace(/[^:]+/g, (path) => resolve(path)),
+    KRB5_CONFIG: env.KRB5_CONFIG?.replace(/[^:]+/g, (path) => toAbsolute(path)),
     KRB5_KTNAME: resolveKerberosName(env.KRB5_KTNAME),
     KRB5RCACHEDIR: resolveKerberosName(env.KRB5RCACHEDIR),
   };
@@ -35,12 +35,17 @@ function resolveStores({ keyStore, trustStore }: DialStores): DialStores {
 function resolveStore(store: StoreFile): StoreFile {
   return {
     ...store,
-    path: resolve(store.path),
-    passwordPath: store.passwordPath && resolve(store.passwordPath),
+    path: toAbsolute(store.path),
+    passwordPath: store.passwordPath && toAbsolute(store.passwordPath),
   };
 }
 
 /** Kerberos allows a type before the path, as in `FILE:zk.keytab`. */
 function resolveKerberosName(name: string | undefined): string | undefined {
-  return name?.replace(/^((?:WR)?FILE:)?([^:]+)$/, (_all, type = "", path) => type + resolve(path));
+  return name?.replace(/^((?:WR)?FILE:)?([^:]+)$/, (_all, type = "", path) => type + toAbsolute(path));
+}
+
+/** Keeps each `..`: after a symbolic link, only the kernel knows where it leads. */
+function toAbsolute(path: string): string {
+  return isAbsolute(path) ? path : `${process.cwd()}/${path}`;
 }

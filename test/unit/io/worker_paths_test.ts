@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
-import { resolve } from "node:path";
 import { resolveWorkerFiles, resolveWorkerVariables } from "../../../src/io/workers/worker_paths.ts";
+
+const resolve = (path: string) => `${process.cwd()}/${path}`;
 
 function makeConfig(toPath: (name: string) => string) {
   const store = (name: string) => ({ key: name, path: toPath(name), passwordPath: toPath(`${name}.txt`) });
@@ -11,8 +12,10 @@ function makeConfig(toPath: (name: string) => string) {
   } as never;
 }
 
-test("each file that a worker reads gets an absolute path", () => {
-  expect(resolveWorkerFiles(makeConfig((name) => name))).toEqual(makeConfig((name) => resolve(name)));
+test("each file that a worker reads gets an absolute path, and a step out of a link stays", () => {
+  const absolute = makeConfig((name) => resolve(`link/../${name}`));
+  expect(resolveWorkerFiles(makeConfig((name) => `link/../${name}`))).toEqual(absolute);
+  expect(resolveWorkerFiles(absolute)).toEqual(absolute);
 });
 
 test.skipIf(process.platform === "win32")(
