@@ -30,8 +30,8 @@ const wrongPasswordMs = 500;
 /** Maximum size of a request body. It fits the largest znode that a client can read, encoded in base64. */
 const bodyBytesMax = 1.5 * limits.clientReplyBytesMax;
 /** Completes the address of a server that has started this console. */
-const tlsIsMissing =
-  "accepts only TLS. Set ZOON_CA, and ZOON_CERT for a client certificate, in the environment of the server, and restart it";
+const tlsIsMissing = "accepts only TLS, and this console has no TLS settings that work with it. " +
+  "Set ZOON_CA, and ZOON_CERT for a client certificate, in the environment of the server, and restart it";
 
 /**
  * Serves the console until a signal.
@@ -43,20 +43,21 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const password = checkAccessAndReadPassword(flags);
   const tls = flags.https === undefined ? undefined : readServerKey(flags.https);
   const { hosts, ensembleDir } = await findServers(flags);
-  const target = readConnectionString(hosts);
   // With a socket, this is the built-in console of these servers.
-  if (flags.socket !== undefined) watchParentPipe();
-  const needsTls = flags.words !== undefined && await requiresTls(target.servers[0]);
-  // The logins in the environment of `zoon server --console` are meant for that server.
-  if (flags.socket !== undefined && !needsTls) {
+  if (flags.socket !== undefined) {
+    watchParentPipe();
+    // The logins in the environment of `zoon server --console` are meant for that server.
     await dropForeignTls(hosts, { keepsLogins: flags.words !== undefined });
   }
+  const target = readConnectionString(hosts);
+  const lacksTls = flags.words !== undefined && getClientTls() === undefined &&
+    await requiresTls(target.servers[0]);
   const sites = await openSites(flags, {
     hosts,
     target,
     servers: await deduplicateServers(target.servers),
     client: buildClientOptions(flags),
-    connectProblem: needsTls && getClientTls() === undefined ? `${hosts} ${tlsIsMissing}` : undefined,
+    connectProblem: lacksTls ? `${hosts} ${tlsIsMissing}` : undefined,
     mayWrite: flags.write === true,
     user: null,
     ensembleDir,

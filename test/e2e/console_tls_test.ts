@@ -103,10 +103,12 @@ test("the console in a server with only a TLS port names the variables that it n
     "ssl.trustStore.location": `${certificates}/ca.pem`,
   };
   const [ZOON_CA, ZOON_CERT] = ["ca", "client"].map((name) => `${certificates}/${name}.pem`);
+  const advice = "Set ZOON_CA, and ZOON_CERT for a client certificate";
   for (
     const [env, expected] of [
-      [{}, "accepts only TLS. Set ZOON_CA, and ZOON_CERT for a client certificate"],
-      [{ ZOON_CA }, "does not accept this client's certificate, or needs one"],
+      [{}, advice],
+      [{ ZOON_CA }, advice],
+      [{ ZOON_CA: `${ZOON_CA}.missing` }, advice],
       [{ ZOON_CA, ZOON_CERT }, '"state":"connected"'],
     ] as const
   ) {
@@ -118,7 +120,8 @@ test("the console in a server with only a TLS port names the variables that it n
       if (text.includes(expected) || text.includes("no quorum")) break;
     }
     expect(text).toContain(expected);
-    await server.stop();
+    const { err } = await server.stop();
+    expect(err.includes("TLS connection refused")).toBe(expected === advice);
   }
 });
 
