@@ -10,6 +10,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   watch,
   writeFileSync,
 } from "node:fs";
@@ -17,10 +18,11 @@ import { join } from "node:path";
 import { connect, Perms, type ZooKeeper } from "../../mod.ts";
 import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
+import { runProcess } from "../kit/process.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon, startZoon } from "../kit/zoon.ts";
+import { runZoon, startZoon, zoonBinary } from "../kit/zoon.ts";
 
 const dataDir = makeTempPath();
 const files = makeTempPath();
@@ -225,6 +227,25 @@ test.skipIf(process.getuid?.() !== 0)(
         readdirSync(top, { recursive: true, encoding: "utf8" }).map((name) => statSync(join(top, name)).uid)
       );
       expect([new Set(owners), statSync(disk).uid]).toEqual([new Set([nobody]), 0]);
+    }
+  },
+);
+
+test.skipIf(process.getuid?.() !== 0 || process.platform !== "linux")(
+  "root initializes a dataDir without changing the owner of a linked myid, and also without the right to chown",
+  async () => {
+    for (const prefix of [[], ["setpriv", "--bounding-set", "-chown"]]) {
+      const [home, myid, zooCfg] = [makeTempDir(), makeTempPath("myid"), makeTempPath("zoo.cfg")];
+      chownSync(home, 65534, 65534);
+      symlinkSync(myid, join(home, "myid"));
+      writeFileSync(zooCfg, `dataDir=${home}\nclientPort=0\n`);
+      const words = ["zk-server-initialize", `--configfile=${zooCfg}`, "--myid=1"];
+      const { code, err } = await runProcess([...prefix, zoonBinary, ...words]);
+      expect([code, err.includes("the new files belong to root")]).toEqual([0, prefix.length > 0]);
+      expect([statSync(myid).uid, statSync(join(home, "initialize")).uid]).toEqual([
+        0,
+        prefix.length > 0 ? 0 : 65534,
+      ]);
     }
   },
 );

@@ -1,15 +1,25 @@
 /** Root may prepare the data of a server that runs as another user. That user must own the result. */
-import { chownSync, statSync } from "node:fs";
+import { lchownSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
+import { warnOnce } from "../kit/output.ts";
 import { findExistingAncestor } from "./emptied_directory.ts";
 
 /** If root runs this process, gives paths to the owner of `dataDir`. */
 export function chownToDataDirOwner(dataDir: string, paths: readonly string[]): void {
   const { uid, gid } = statSync(dataDir);
   if (process.getuid?.() !== 0 || uid === 0) return;
-  for (const path of paths) if (statIfIntact(path) !== undefined) chownSync(path, uid, gid);
+  try {
+    // A link may lead out of the directory, as Debian's myid does.
+    for (const path of paths) if (statIfIntact(path) !== undefined) lchownSync(path, uid, gid);
+  } catch (error) {
+    // Root may lack that right in a container. The server then often runs as root, too.
+    if ((error as NodeJS.ErrnoException).code !== "EPERM") throw error;
+    warnOnce(
+      `the new files belong to root, since it may not give them to the owner of ${dataDir}: run chown if the server needs that`,
+    );
+  }
 }
 
 /**
