@@ -58,9 +58,11 @@ export function checkData(
 /** The stop that a repair needs would end the last whole copy of the data. */
 function adviseOnRunningServer({ ensemble }: ServerConfig, remedy: string): string {
   return "the server is running, and if it serves clients, its memory has the data. " +
-    "Export that before you stop it: zoon shell -s HOST:PORT export / data.json" +
+    "Export that before you stop it: zoon shell -s HOST:PORT export / data.json, with --auth if znodes are protected" +
     (ensemble === undefined ? "" : ". Restart members only one at a time") +
-    `. Then ${remedy}. If znodes are missing afterwards: zoon shell -s HOST:PORT import -f / data.json`;
+    ". Zoon's server replaces deleted files within about a minute, so run doctor again before you stop it. " +
+    `If this error stays, stop the clients and export again; then ${remedy}. ` +
+    "If znodes are missing afterwards, put them back before you start the clients: zoon shell -s HOST:PORT import -f / data.json";
 }
 
 function loadAndCheck(config: ServerConfig, add: AddFinding, addLoss: AddLoss): DataTree | undefined {
