@@ -14,6 +14,7 @@ import {
   type Stores,
 } from "../../kit/certificate_chains.ts";
 import { der, inDays, makeEd448Key, type RawCertificate } from "../../kit/raw_certificate.ts";
+import { until } from "../../kit/wait.ts";
 
 const [peers, clients] = [["ssl.quorum."], ["ssl."]] as const;
 
@@ -113,7 +114,7 @@ test("authorities with a key or date that the runtime cannot read stop no start"
   expect(watch(peers, chain([undated], [root])).days).toBe(365);
 });
 
-test("a renewed authority counts within a minute, also without a connection", () => {
+test("a renewed authority counts within a minute, also without a connection", async () => {
   jest.useFakeTimers();
   try {
     const watched = watch(peers, chain([issuing], [rootFor(9), other]));
@@ -123,6 +124,8 @@ test("a renewed authority counts within a minute, also without a connection", ()
     );
     expect(watched.days).toBe(9);
     jest.advanceTimersByTime(60_000);
+    jest.useRealTimers();
+    await until("the new files", () => watched.days !== 9);
     expect(watched.days).toBe(365);
   } finally {
     jest.useRealTimers();
