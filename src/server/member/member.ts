@@ -290,7 +290,8 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   get isLeaderOverdue(): boolean {
-    return this.learner?.phaseName === "discovery" &&
+    // A stuck leader stays in its round. One that has won a new election may only be slow.
+    return this.#availability.isRejoining && this.learner?.phaseName === "discovery" &&
       this.#lifecycle.isJoinOverdue(this.core.world.clock.monotonicMs());
   }
 

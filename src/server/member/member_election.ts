@@ -32,7 +32,7 @@ export interface MemberElectionHost {
   readonly hasUnloggedTxns: boolean;
   /** True if this server leads, and has not heard from a quorum for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
-  /** True if this server's last attempt to join timed out, and the present leader does not answer either. */
+  /** True if this server joins the winner of the same round again, and that leader still does not answer. */
   readonly isLeaderOverdue: boolean;
   /** A leader was elected, which may be this server. */
   onElected(leader: ServerId): void;
