@@ -82,7 +82,7 @@ test("services are found as long as they are there, and those that failed are le
   expect(ids(2)).toBe("i2 i1");
   api.failed(first.instance);
   expect(ids(3)).toBe("i2 i2 i2");
-  stage.pass(30_000);
+  stage.pass(30_001);
   expect(ids(2).split(" ").sort()).toEqual(["i1", "i2"]);
   stage.result(one.do(() => first.update({ enabled: false })));
   stage.pass(20);
