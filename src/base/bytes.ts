@@ -1,5 +1,4 @@
 /** Byte array helpers that work in every runtime. They are not optimized for the hot path. */
-import { decodeLatin1 } from "./text.ts";
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
@@ -13,6 +12,16 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffe
 
 export function encodeHex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** Decodes ISO-8859-1. (TextDecoder would use windows-1252, which differs from 0x80 to 0x9f.) */
+export function decodeLatin1(bytes: Uint8Array): string {
+  let text = "";
+  // A call can take only a limited number of arguments.
+  for (let at = 0; at < bytes.length; at += 8192) {
+    text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192));
+  }
+  return text;
 }
 
 /** @returns `bytes` in base64 with padding (RFC 4648). */

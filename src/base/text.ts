@@ -1,3 +1,5 @@
+import { decodeLatin1 } from "./bytes.ts";
+
 /**
  * Reads text as people save it, from a file or an environment variable: in any encoding of
  * {@link decodeText}, with the line ends of any system.
@@ -49,16 +51,6 @@ export function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le
   if (first === 0xfe && second === 0xff) return "utf-16be";
   if (first === 0 && second > 0) return "utf-16be";
   return first > 0 && second === 0 ? "utf-16le" : "utf-8";
-}
-
-/** Decodes ISO-8859-1. (TextDecoder would use windows-1252, which differs from 0x80 to 0x9f.) */
-export function decodeLatin1(bytes: Uint8Array): string {
-  let text = "";
-  // A call can take only a limited number of arguments.
-  for (let at = 0; at < bytes.length; at += 8192) {
-    text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192));
-  }
-  return text;
 }
 
 /** A line of a text file cannot be parsed. The message says why, without the file's name. */

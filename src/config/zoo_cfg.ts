@@ -3,7 +3,7 @@
  * all that Apache refuses, and also invalid values for which Apache silently takes the default. Messages name
  * file, line, key, value and the remedy.
  */
-import { decodeLatin1 } from "../base/text.ts";
+import { decodeLatin1 } from "../base/bytes.ts";
 import { nextConfigPath, parseDynamicConfigVersion } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { Membership } from "../quorum/membership.ts";

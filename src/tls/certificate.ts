@@ -2,9 +2,8 @@
  * Serial number, issuer and subject of X.509 certificates, in the form that ZooKeeper needs and the runtime
  * does not have.
  */
-import { encodeHex } from "../base/bytes.ts";
+import { decodeLatin1, encodeHex } from "../base/bytes.ts";
 import type { PeerCertificate } from "../base/network.ts";
-import { decodeLatin1 } from "../base/text.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 
 /** Serial number, names and public key in a certificate. */

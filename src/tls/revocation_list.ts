@@ -1,5 +1,6 @@
 import type { PeerCertificate } from "../base/network.ts";
-import { decodeLatin1, normalizeText } from "../base/text.ts";
+import { decodeLatin1 } from "../base/bytes.ts";
+import { normalizeText } from "../base/text.ts";
 import { formatDistinguishedName } from "./certificate.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 import { parsePemBlocks, toPem } from "./pem.ts";

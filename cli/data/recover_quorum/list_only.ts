@@ -8,7 +8,8 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { decodeLatin1, normalizeToUtf8 } from "../../../src/base/text.ts";
+import { decodeLatin1 } from "../../../src/base/bytes.ts";
+import { normalizeToUtf8 } from "../../../src/base/text.ts";
 import type { EnsembleMember } from "../../../src/quorum/membership.ts";
 import { formatOnlyMemberLines, withOnlyMember } from "../../../src/quorum/only_member.ts";
 import { makeOldFilesDirName } from "../../../src/storage/recovery/moved_files.ts";

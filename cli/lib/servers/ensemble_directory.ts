@@ -11,7 +11,8 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { decodeLatin1, normalizeToUtf8 } from "../../../src/base/text.ts";
+import { decodeLatin1 } from "../../../src/base/bytes.ts";
+import { normalizeToUtf8 } from "../../../src/base/text.ts";
 import { windowsLockName } from "../../../src/io/system_lock.ts";
 import { parseProperties } from "../../../src/quorum/properties.ts";
 import { failure } from "../kit/errors.ts";

@@ -5,7 +5,7 @@ import type { ClientNetwork } from "../../client/environment.ts";
 import type { TlsOptions } from "../../client/types.ts";
 import { isSameBytes } from "../../base/bytes.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
-import { offeredCurves } from "../../tls/cipher_suites.ts";
+import { offeredCurves } from "../../tls/curves.ts";
 import { parsePemBlocks, tidyPem } from "../../tls/pem.ts";
 import { SystemClock } from "../system_clock.ts";
 import { openPrivateKey } from "../tls/private_key.ts";

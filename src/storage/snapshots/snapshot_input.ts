@@ -15,7 +15,7 @@ import {
   snapshotHeader,
 } from "./snapshot_format.ts";
 import { unsnappy } from "./unsnappy.ts";
-import { decodeLatin1 } from "../../base/text.ts";
+import { decodeLatin1 } from "../../base/bytes.ts";
 import type { ReadWork } from "../disk_work.ts";
 import { readBytes } from "../small_files.ts";
 

@@ -6,7 +6,7 @@ import { FileSource } from "../byte_source.ts";
 import { BadSnapshotError } from "../errors.ts";
 import { type DatedFile, listByZxidInSteps, parseCompressionFromName } from "../file_names.ts";
 import { readCompression, type SnapshotEnd, SnapshotInput } from "./snapshot_input.ts";
-import { decodeLatin1 } from "../../base/text.ts";
+import { decodeLatin1 } from "../../base/bytes.ts";
 import { readNow, type ReadWork } from "../disk_work.ts";
 import { readBytes } from "../small_files.ts";
 

@@ -3,7 +3,7 @@
  * product's own storage code.
  */
 import type { WaitingStatus } from "../../../src/admin/status_view.ts";
-import { decodeLatin1 } from "../../../src/base/text.ts";
+import { decodeLatin1 } from "../../../src/base/bytes.ts";
 import type { Decision } from "../../../src/protocol/data_summary.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { withOnlyMember } from "../../../src/quorum/only_member.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
+import { decodeLatin1 } from "../../../src/base/bytes.ts";
 import {
-  decodeLatin1,
   decodePasswordFile,
   decodeText,
   normalizeText,

@@ -10,7 +10,7 @@ import { uncheckedHost } from "../../../../src/io/network/node_network.ts";
 import { toServerName, Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
 import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
-import { offeredCurves } from "../../../../src/tls/cipher_suites.ts";
+import { offeredCurves } from "../../../../src/tls/curves.ts";
 import { describeTlsError } from "../../../../src/tls/library_error.ts";
 import { readStore } from "../../../../src/tls/read_store.ts";
 import { type Store, type StoredKey } from "../../../../src/tls/store.ts";
