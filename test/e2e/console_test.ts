@@ -612,6 +612,24 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await next.run.stop();
   });
 
+  test("a page gets the new token if the console restarts before the page's first event", async () => {
+    const page = await Console.start();
+    await using browser = await Browser.open(chromium!, { width: 1000, height: 700 });
+    await browser.send("Network.enable");
+    await browser.send("Network.setBlockedURLs", { urls: ["*/api/events"] });
+    await browser.goTo(page.url);
+    await browser.until(`document.querySelector(".line")`);
+    await page.run.stop();
+    const next = await Console.start("--port", new URL(page.url).port);
+    await zk.create("/after-the-restart");
+    await browser.send("Network.setBlockedURLs", { urls: [] });
+    await browser.until(
+      `[...document.querySelectorAll(".line .name")].some((name) => name.textContent === "after-the-restart")`,
+    );
+    await zk.delete("/after-the-restart");
+    await next.run.stop();
+  });
+
   test("a change is shown before it is done", async () => {
     const page = await Console.start("--write");
     await zk.create("/setting", "old");

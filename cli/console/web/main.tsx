@@ -44,7 +44,10 @@ function App() {
     });
     let last: PageEvents["hello"] | null = null;
     let wasLost = false;
+    /** The console may restart even before its first hello. */
+    let mayHaveRestarted = false;
     const onContact = (next: Contact, why: string) => {
+      mayHaveRestarted ||= next !== "open";
       setContact(next);
       setReason(why);
     };
@@ -54,9 +57,9 @@ function App() {
         async hello(next) {
           const before = last;
           last = next;
-          if (before !== null && before.started !== next.started) {
-            // If the console's version has changed, reload to get the matching page.
-            if (before.version !== next.version && !hasDrafts()) return location.reload();
+          // If the console's version has changed, reload to get the matching page.
+          if (before !== null && before.version !== next.version && !hasDrafts()) return location.reload();
+          if (before === null ? mayHaveRestarted : before.started !== next.started) {
             await renewToken().catch(() => {});
           }
           // What the page read before this stream began may have changed since.
