@@ -75,6 +75,8 @@ export class SpecifiedEvents implements EnsembleListener {
   readonly #logged = new Map<number, number>();
   /** What a follower has received while its disk took the leader's history. It handles that after its ack. */
   readonly #behindNewLeader = new Map<number, [is: string, zxid: number][]>();
+  /** Proposals before NEWLEADER that had no commit by then. A follower logs them only after UPTODATE. */
+  readonly #unlogged = new Map<number, number[]>();
   /** By server: the event that ends its present step. */
   readonly #pending = new Map<number, string>();
   /** By server: the epoch of its last LEADERINFO, and the epoch that it has accepted. */
@@ -167,6 +169,10 @@ export class SpecifiedEvents implements EnsembleListener {
     this.#unsent.delete(server);
     this.#behindNewLeader.delete(server);
     if ((this.#phases.get(server) ?? null) !== null) this.#add("left", server, 0);
+    // The specified follower has logged them at NEWLEADER.
+    const [firstUnlogged] = this.#unlogged.get(server) ?? [];
+    if (firstUnlogged !== undefined) this.#add("loaded", server, firstUnlogged - 1);
+    this.#unlogged.delete(server);
     this.#phases.set(server, null);
     for (let peer = 1; peer <= this.#voters; peer++) this.#links.delete(`${server} ${peer}`);
   }
@@ -286,10 +292,13 @@ export class SpecifiedEvents implements EnsembleListener {
       case "COMMIT":
         if (phase !== "following") return;
         if (this.#behindNewLeader.get(id)?.push([`early ${event.packet}`, event.zxid])) return;
+        if (event.packet === "PROPOSAL") this.#unlogged.getOrInsert(id, []).push(event.zxid);
+        else this.#unlogged.get(id)?.shift();
         return this.#add(`early ${event.packet}`, id, event.zxid, leader);
       case "UPTODATE":
         if (phase !== "following") return;
         this.#phases.set(id, "up to date");
+        this.#unlogged.delete(id);
         return this.#add("UPTODATE", id, 0, leader);
     }
   }
