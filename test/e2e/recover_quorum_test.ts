@@ -75,7 +75,12 @@ test.each([{ size: 3 }, { size: 5 }])("an ensemble of $size loses its quorum", a
   // The others return with their old data and lists.
   const [, ...others] = ensemble.members;
   for (const member of others) member.start();
-  for (const member of others) await member.logs(/The ensemble has continued without this server/);
-  for (const member of others) expect(await member.word("srvr")).toContain("not currently serving");
+  if (size === 3) {
+    // By its old list, each one is a quorum with server 1. So it follows, without a vote.
+    for (const member of others) await member.logs(/Now following leader=1 /);
+  } else {
+    for (const member of others) await member.logs(/The ensemble has continued without this server/);
+    for (const member of others) expect(await member.word("srvr")).toContain("not currently serving");
+  }
   expect(await ensemble.member(1).mode()).toBe("leader");
 });
