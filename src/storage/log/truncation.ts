@@ -2,6 +2,7 @@ import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { type DiskWork, fileCall, fsyncDirectoryCall } from "../disk_work.ts";
+import { MissingTxnsError } from "../errors.ts";
 import { listByZxidInSteps, logName } from "../file_names.ts";
 import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
@@ -35,9 +36,12 @@ export function* truncateData(
   const { dirs, logger } = files;
   const { moved } = options;
   const snapshots = yield* listByZxidInSteps(dirs.snapshots, "snapshot");
-  if (!snapshots.some((snapshot) => snapshot.zxid <= afterZxid)) return false;
+  const kept = snapshots.findLast((snapshot) => snapshot.zxid <= afterZxid);
+  if (kept === undefined) return false;
   const place = findTruncationPoint(files, afterZxid, options);
-  if (place?.isAfterTxn !== true && !snapshots.some((snapshot) => snapshot.zxid === afterZxid)) return false;
+  if (place?.isAfterTxn !== true && kept.zxid !== afterZxid) return false;
+  // A newer snapshot may be all that covers a deleted log.
+  if (kept !== snapshots.at(-1) && hasGap(files, kept.zxid, afterZxid, options)) return false;
 
   for (const snapshot of snapshots) {
     if (snapshot.zxid > afterZxid) yield* moveOrRemove(snapshot.path, moved);
@@ -56,6 +60,31 @@ export function* truncateData(
  */
 export function* truncateLogs(files: DataFiles, afterZxid: Zxid, options: TruncateOptions): DiskWork {
   yield* truncateAt(files, afterZxid, findTruncationPoint(files, afterZxid, options), options.moved);
+}
+
+/** @returns True if the logs lack txns between a snapshot and `lastZxid`. */
+function hasGap(
+  { disk, dirs, logger }: DataFiles,
+  snapshotZxid: Zxid,
+  lastZxid: Zxid,
+  { entryBytesMax }: TruncateOptions,
+): boolean {
+  const fromZxid = snapshotZxid + 1;
+  using reader = new LogReader({
+    disk,
+    directory: dirs.logs,
+    logger,
+    entryBytesMax,
+    fromZxid,
+    gapless: true,
+  });
+  try {
+    for (let zxid = snapshotZxid; zxid < lastZxid; zxid = reader.zxid) if (!reader.next()) return true;
+    return false;
+  } catch (error) {
+    if (error instanceof MissingTxnsError) return true;
+    throw error;
+  }
 }
 
 /** The file and offset at which the log is to be truncated. */

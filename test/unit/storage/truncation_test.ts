@@ -54,6 +54,17 @@ describe("truncating the log after a zxid", () => {
     }
   });
 
+  test.each(["log.1", "log.4"])("is refused if only a newer snapshot covers the deleted %s", (deleted) => {
+    const { "snapshot.5": snapshot, ...others } = files;
+    const left = Object.entries({ ...others, "snapshot.100000000": snapshot }).filter(([name]) =>
+      name !== deleted
+    );
+    const disk = diskWith(Object.fromEntries(left));
+    const before = disk.files();
+    expect(cut(disk, 7)).toBe(false);
+    expect([disk.files(), disk.openFiles]).toEqual([before, 0]);
+  });
+
   test("removes all logs if only a snapshot has that state", () => {
     const disk = diskWith({ "snapshot.9": new Uint8Array(20), "log.a": logFile([10, 11]) });
     expect(cut(disk, 9)).toBe(true);
