@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -38,10 +39,17 @@ static int isLogThread(void) {
   return strcmp(name, "Worker") == 0;
 }
 
+/* The server also fsyncs other files in the background, such as epochHistory. */
+static int isTxnLog(int descriptor) {
+  char link[32], path[4096] = "";
+  snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor);
+  return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/version-2/log.") != NULL;
+}
+
 /* Fails once, as Linux does: the next fsync succeeds, although the data is lost. */
 int fdatasync(int descriptor) {
   if (isLogThread()) strikes(WATCH_THREAD);
-  if (!strikes(FAILED_FSYNC)) return syscall(SYS_fdatasync, descriptor);
+  if (!isTxnLog(descriptor) || !strikes(FAILED_FSYNC)) return syscall(SYS_fdatasync, descriptor);
   shared->fault = NONE;
   errno = EIO;
   return -1;
