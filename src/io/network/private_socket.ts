@@ -100,7 +100,7 @@ export function removePlace(place: SocketPlace): void {
   try {
     if (isPrivate(place)) rmSync(dirname(place.path), { recursive: true, force: true });
   } catch {
-    // The file system may be read-only by now. What is left there does no harm.
+    // The directory stays if the file system is read-only. That is harmless: its name is not used again.
   }
 }
 
