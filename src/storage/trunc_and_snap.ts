@@ -40,7 +40,7 @@ import type { DiskWork } from "./disk_work.ts";
 import { CorruptLogError, isDamage } from "./errors.ts";
 import { listByZxidInSteps } from "./file_names.ts";
 import type { ServerLog, ServerLogOptions } from "./log/server_log.ts";
-import { truncateData } from "./log/truncation.ts";
+import { damagedLogMessage, truncateData } from "./log/truncation.ts";
 import { makeOldFilesDirName, moveAllExcept, MovedFiles, redundantEnding } from "./recovery/moved_files.ts";
 import { promoteOrRemovePendingLogs, writePendingLog } from "./recovery/pending_log.ts";
 import type { LoadedSnapshot } from "./recovery/recovery.ts";
@@ -125,7 +125,7 @@ export class TruncAndSnap {
       }
     } catch (error) {
       if (!(error instanceof CorruptLogError)) throw error;
-      logger.error("The txn log cannot be truncated, as it is damaged", { error: error.message });
+      logger.error(damagedLogMessage, { error: error.message });
       return false;
     } finally {
       if (moved !== undefined) this.#warnOfRemovedTxns(moved);

@@ -2,11 +2,13 @@ import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { type DiskWork, fileCall, fsyncDirectoryCall } from "../disk_work.ts";
-import { MissingTxnsError } from "../errors.ts";
+import { isDamage } from "../errors.ts";
 import { listByZxidInSteps, logName } from "../file_names.ts";
 import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
 import { logEntryContentOffset, logEntryOverhead, logHeader } from "./txn_log_format.ts";
+
+export const damagedLogMessage = "The txn log cannot be truncated, as it is damaged";
 
 export interface TruncateOptions {
   readonly entryBytesMax?: number;
@@ -23,10 +25,9 @@ export interface TruncateOptions {
  * Apache keeps newer snapshots, and also the next txn if the log does not have `afterZxid`. Both would bring
  * back removed txns.
  *
- * @returns False, with nothing changed, if the disk does not have the state at that zxid: then the learner
- *   needs a snapshot.
+ * @returns False, with nothing changed, if the disk does not have the state at that zxid, or the log is
+ *   damaged before it: then the learner needs a snapshot.
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
- * @throws {CorruptLogError} If the log cannot be read up to there.
  */
 export function* truncateData(
   files: DataFiles,
@@ -38,10 +39,17 @@ export function* truncateData(
   const snapshots = yield* listByZxidInSteps(dirs.snapshots, "snapshot");
   const kept = snapshots.findLast((snapshot) => snapshot.zxid <= afterZxid);
   if (kept === undefined) return false;
-  const place = findTruncationPoint(files, afterZxid, options);
-  if (place?.isAfterTxn !== true && kept.zxid !== afterZxid) return false;
-  // A newer snapshot may be all that covers a deleted log.
-  if (kept !== snapshots.at(-1) && hasGap(files, kept.zxid, afterZxid, options)) return false;
+  let place: TruncationPoint | null;
+  try {
+    place = findTruncationPoint(files, afterZxid, options);
+    if (place?.isAfterTxn !== true && kept.zxid !== afterZxid) return false;
+    // A newer snapshot may be all that covers a deleted or damaged log.
+    if (kept !== snapshots.at(-1) && !replaysUpTo(files, kept.zxid, afterZxid, options)) return false;
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    logger.error(damagedLogMessage, { error: error.message });
+    return false;
+  }
 
   for (const snapshot of snapshots) {
     if (snapshot.zxid > afterZxid) yield* moveOrRemove(snapshot.path, moved);
@@ -62,8 +70,11 @@ export function* truncateLogs(files: DataFiles, afterZxid: Zxid, options: Trunca
   yield* truncateAt(files, afterZxid, findTruncationPoint(files, afterZxid, options), options.moved);
 }
 
-/** @returns True if the logs lack txns between a snapshot and `lastZxid`. */
-function hasGap(
+/**
+ * @returns False if the logs that follow a snapshot end before `lastZxid`.
+ * @throws {CorruptLogError} If they are damaged, or lack txns.
+ */
+function replaysUpTo(
   { disk, dirs, logger }: DataFiles,
   snapshotZxid: Zxid,
   lastZxid: Zxid,
@@ -78,13 +89,8 @@ function hasGap(
     fromZxid,
     gapless: true,
   });
-  try {
-    for (let zxid = snapshotZxid; zxid < lastZxid; zxid = reader.zxid) if (!reader.next()) return true;
-    return false;
-  } catch (error) {
-    if (error instanceof MissingTxnsError) return true;
-    throw error;
-  }
+  for (let zxid = snapshotZxid; zxid < lastZxid; zxid = reader.zxid) if (!reader.next()) return false;
+  return true;
 }
 
 /** The file and offset at which the log is to be truncated. */

@@ -122,7 +122,8 @@ function statesOf(zxids: readonly Zxid[]): string[] {
  */
 function crashAtEachCall(
   make: () => { disk: MemoryDisk; open: OpenDatabase },
-  run: (open: OpenDatabase) => void,
+  /** Returns false if it has refused. */
+  run: (open: OpenDatabase) => boolean | void,
   check: (disk: MemoryDisk, isDone: boolean) => void,
 ): number {
   const losses: readonly CrashLoss[] = ["order", "sectors"];
@@ -133,8 +134,7 @@ function crashAtEachCall(
       const before = disk.calls;
       disk.fault = ({ index }) => index >= before + good ? "EIO" : null;
       try {
-        run(open);
-        isDone = true;
+        isDone = run(open) !== false;
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
       }
@@ -460,6 +460,20 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     const told = { data: { history: [], zxid: tree.lastProcessedZxid }, replaces: false };
     finish(disk, (done) => database.replaceWithLeaderTree(told, done));
   };
+
+  test.each([2, 8])("heals a server whose TRUNC to its txn number %d met an unreadable log", (keep) => {
+    const { disk } = ownDisk(9)();
+    disk.fault = ({ operation, path }) =>
+      operation === "read" && path.endsWith("/log.100000001") ? "EIO" : null;
+    const logger = new RecordedLogger();
+    const open = openDatabase(disk, [], logger);
+    const before = namesIn(disk);
+    expect(truncate(open, own[keep - 1])).toBe(false);
+    expect(namesIn(disk)).toEqual(before);
+    expect(logger.lines.at(-1)).toBe("error The txn log cannot be truncated, as it is damaged");
+    replace(open, common);
+    expect(recovered(disk)).toEqual(statesOf(common).at(-1)!);
+  });
 
   test("leaves only that tree for the next start", () => {
     for (const txns of leaders) {
