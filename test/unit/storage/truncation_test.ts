@@ -65,6 +65,18 @@ describe("truncating the log after a zxid", () => {
     expect([disk.files(), disk.openFiles]).toEqual([before, 0]);
   });
 
+  test("removes the snapshot of a later epoch if the logs are whole up to their last txn", () => {
+    const disk = diskWith({ ...files, "snapshot.100000000": new Uint8Array(20) });
+    expect(cut(disk, 8)).toBe(true);
+    expect(namesIn(disk)).not.toContain("snapshot.100000000");
+  });
+
+  test("does not take an error that may pass for damage", () => {
+    const disk = diskWith(files);
+    disk.fault = ({ operation }) => operation === "read" ? "ESTALE" : null;
+    expect(() => cut(disk, 4)).toThrow("ESTALE");
+  });
+
   test("removes all logs if only a snapshot has that state", () => {
     const disk = diskWith({ "snapshot.9": new Uint8Array(20), "log.a": logFile([10, 11]) });
     expect(cut(disk, 9)).toBe(true);
