@@ -103,7 +103,8 @@ const leaderDiesAtAPromotion: Scenario = {
 
 const promotedObserverMustLead: Scenario = {
   name: "promoted-observer-must-lead",
-  summary: "No other voter can lead. A promoted observer writes its own snapshot first, also if power fails",
+  summary:
+    "No other voter can lead. A promoted observer writes its own snapshot first, also if disk or power fail",
   run(trace) {
     const promoteAlone = () => {
       const stage = new ObservedStage({ trace, hasHandshakes: true });
@@ -119,6 +120,13 @@ const promotedObserverMustLead: Scenario = {
     };
     const stage = promoteAlone();
     stage.until("server 4 to lead", () => stage.ensemble.leader() === stage.observer).expectDurableWrite();
+
+    const full = promoteAlone();
+    full.observer.disk.capacityBytes = 0;
+    full.pass(5000).expect(full.observer.isOn && !full.observer.isServing, "server 4 ended, or serves");
+    full.observer.disk.capacityBytes = Infinity;
+    full.until("server 4 to lead", () => full.ensemble.leader() === full.observer, 120_000)
+      .expectDurableWrite();
 
     cutPowerInEachCall((calls) => {
       const stage = promoteAlone();
