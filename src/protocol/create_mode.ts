@@ -50,7 +50,7 @@ export const kindFolder = "/zookeeper/kind";
 export interface OwnerRules {
   /** True if TTL znodes are enabled, so that 0xFF in the top byte marks a TTL (`extendedTypesEnabled`). */
   readonly extendedTypes: boolean;
-  /** True to read TTLs in the 3.5.3 format: top bit set, milliseconds in the rest (`emulate353TTLNodes`). */
+  /** True if the top bit alone marks a TTL, as in ZooKeeper 3.5.3 (`emulate353TTLNodes`). */
   readonly emulate353Ttl: boolean;
 }
 
@@ -64,8 +64,9 @@ export function classifyOwner(owner: bigint, rules: OwnerRules): OwnerKind {
   return "ephemeral";
 }
 
-export function decodeTtlMs(owner: bigint, rules: OwnerRules): number {
-  return Number(rules.emulate353Ttl ? owner & 0x7fffffffffffffffn : owner & 0xffffffffffn);
+/** @returns The low 40 bits, also for the 3.5.3 format (EphemeralType.TTL.getValue). */
+export function decodeTtlMs(owner: bigint): number {
+  return Number(BigInt.asUintN(40, owner));
 }
 
 /**

@@ -37,7 +37,7 @@ export function isDue(
     case "container":
       return cversion !== 0 || (neverUsedMs > 0 && ageMs > neverUsedMs);
     case "ttl": {
-      const ttlMs = decodeTtlMs(owner, rules);
+      const ttlMs = decodeTtlMs(owner);
       return ttlMs > 0 && ageMs > ttlMs;
     }
     default:

@@ -41,7 +41,7 @@ export function readZnodeContent(
     relativePath,
     data: store.copyDataOf(ref),
     acl: acls.get(store.aclKeyOf(ref)),
-    kind: kind === "ttl" ? { ttlMs: decodeTtlMs(owner, ownerRules) } : kind,
+    kind: kind === "ttl" ? { ttlMs: decodeTtlMs(owner) } : kind,
     sequence: store.cversionOf(ref) || undefined,
   };
 }

@@ -9,7 +9,8 @@ export const znodeKeys = {
   }),
   emulate353TTLNodes: defineSetting(flag, {
     default: false,
-    about: "read TTLs as ZooKeeper 3.5.3 wrote them",
+    about: "also read TTLs as ZooKeeper 3.5.3 wrote them. It needs server ids below 128, or " +
+      "ephemeral znodes look like TTL znodes",
   }),
   enforceQuota: defineSetting(flag, { default: false, about: "refuse writes over a hard quota" }),
   maxMemoryBytes: defineSetting(size, {

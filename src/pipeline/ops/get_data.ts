@@ -84,5 +84,5 @@ function readZnodeKind(
   if (ref === noZnode || !mayRead(context, ref, Perms.read)) return null;
   const owner = store.ownerOf(ref);
   const kind = classifyOwner(owner, store.ownerRules);
-  return textEncoder.encode(kind === "ttl" ? `ttl ${decodeTtlMs(owner, store.ownerRules)}` : kind);
+  return textEncoder.encode(kind === "ttl" ? `ttl ${decodeTtlMs(owner)}` : kind);
 }

@@ -49,7 +49,7 @@ describe("stored owners", () => {
       const owner = encodeTtlOwner(ttlMs);
       expect(BigInt.asUintN(64, owner)).toBe((0xffn << 56n) | BigInt(ttlMs));
       expect(classifyOwner(owner, on)).toBe("ttl");
-      expect(decodeTtlMs(owner, on)).toBe(ttlMs);
+      expect(decodeTtlMs(owner)).toBe(ttlMs);
       expect(classifyOwner(owner, off)).toBe("ephemeral");
     }
   });
@@ -57,8 +57,15 @@ describe("stored owners", () => {
   test("the form of 3.5.3 has the top bit and milliseconds, and is read on request", () => {
     const owner = containerOwner | 60_000n;
     expect(classifyOwner(owner, emulating)).toBe("ttl");
-    expect(decodeTtlMs(owner, emulating)).toBe(60_000);
+    expect(decodeTtlMs(owner)).toBe(60_000);
     expect(classifyOwner(owner, on)).toBe("ephemeral");
     expect(classifyOwner(containerOwner, emulating)).toBe("container");
+  });
+
+  test("today's form keeps its TTL while that of 3.5.3 is read", () => {
+    for (const ttlMs of [1, 1000, ttlMsMax]) {
+      expect(classifyOwner(encodeTtlOwner(ttlMs), emulating)).toBe("ttl");
+      expect(decodeTtlMs(encodeTtlOwner(ttlMs))).toBe(ttlMs);
+    }
   });
 });
