@@ -28,7 +28,8 @@ export const diskKeys = {
   }),
   flushDelay: defineSetting(javaInteger({ min: 0, unit: ms }), {
     default: 0,
-    about: "wait this long for more txns before an fsync",
+    about: "wait this long for more txns before an fsync. A lone write waits about three times as long " +
+      "as in Apache",
   }),
   maxBatchSize: defineSetting(javaInteger({ min: 1 }), {
     default: 1000,
@@ -40,7 +41,7 @@ export const diskKeys = {
   }),
   txnLogSizeLimitInKb: defineSetting(javaInteger({ min: -1, unit: "KB" }), {
     default: -1,
-    about: "maximum size of a txn log file; -1 is no limit",
+    about: "maximum size of a txn log file, without its preallocated zeros; -1 is no limit",
   }),
   snapCount: defineSetting(javaInteger(), {
     default: 100_000,
@@ -48,7 +49,7 @@ export const diskKeys = {
   }),
   snapSizeLimitInKb: defineSetting(javaInteger({ min: -1, unit: "KB" }), {
     default: 4_194_304,
-    about: "maximum size of the log between two snapshots; -1 is no limit",
+    about: "maximum size of the txns between two snapshots; -1 is no limit",
   }),
   "snapshot.compression.method": defineSetting(
     oneOf<"none" | "gzip" | "snappy">({

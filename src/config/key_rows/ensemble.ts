@@ -49,7 +49,8 @@ export const ensembleKeys = {
   }),
   syncEnabled: defineSetting(markFileOnly(flag), {
     default: true,
-    about: "with `false`, an observer writes no txns to its disk, so its files are out of date",
+    about: "with `false`, an observer writes no txns to its disk, so its files are out of date. With " +
+      "`reconfigEnabled=true`, it also fetches all data again after a second without a leader",
   }),
   tcpKeepAlive: defineSetting(flag, { default: false, about: "use TCP keep-alive between servers" }),
   commitLogCount: defineSetting(decimalInteger(), {

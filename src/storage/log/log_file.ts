@@ -39,9 +39,9 @@ export class LogFile {
     return this.#file.path;
   }
 
-  /** Length of the file, including the zeros after the last entry. */
-  get fileBytes(): number {
-    return this.#fileBytes;
+  /** Length of the file without the zeros after the last entry. */
+  get usedBytes(): number {
+    return this.#endBytes;
   }
 
   get isEmpty(): boolean {

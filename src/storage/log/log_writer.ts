@@ -53,10 +53,7 @@ export interface LogWriterOptions {
   readonly preallocBytes: number;
   /** If false, never fsync, and report txns as durable once they are written (`forceSync=no`). */
   readonly forceSync: boolean;
-  /**
-   * A new file begins after this length, including the zeros at its end (`txnLogSizeLimitInKb`). 0 or less:
-   * no limit.
-   */
+  /** A new file begins after this many bytes of txns (`txnLogSizeLimitInKb`). 0 or less: no limit. */
   readonly fileBytesLimit: number;
   /** An fsync that takes longer than this many ms causes a warning (`fsync.warningthresholdms`). */
   readonly fsyncWarningMs: number;
@@ -110,7 +107,7 @@ export class LogWriter {
   #onBatchEnded: WorkDone | null = null;
   #lastAppended: Zxid = -1;
 
-  /** Bytes of the log files that were closed since the last snapshot. */
+  /** Bytes of txns in the log files that were closed since the last snapshot. */
   #rolledBytes = 0;
   #txnsSinceSnapshot = 0;
 
@@ -261,26 +258,26 @@ export class LogWriter {
 
   #rollIfDue(): void {
     const { rollPolicy, fileBytesLimit, forceSync, effects } = this.#options;
-    const { fileBytes } = this.#file!;
-    const logBytes = this.#rolledBytes + fileBytes;
+    const { usedBytes } = this.#file!;
+    const logBytes = this.#rolledBytes + usedBytes;
     if (rollPolicy.isDue(this.#txnsSinceSnapshot, logBytes)) {
       this.#closeCurrentFile();
       this.#rolledBytes = 0;
       this.#txnsSinceSnapshot = 0;
       rollPolicy.randomizeLimits();
       effects.onSnapshotWanted();
-    } else if (fileBytesLimit > 0 && fileBytes > fileBytesLimit) {
+    } else if (fileBytesLimit > 0 && usedBytes > fileBytesLimit) {
       this.#closeCurrentFile();
     } else if (
       forceSync && (rollPolicy.isHalfwayToLimit(this.#txnsSinceSnapshot, logBytes) ||
-        (fileBytesLimit > 0 && fileBytes > fileBytesLimit / 2))
+        (fileBytesLimit > 0 && usedBytes > fileBytesLimit / 2))
     ) {
       this.#next.stage("header");
     }
   }
 
   #closeCurrentFile(): void {
-    this.#rolledBytes += this.#file?.fileBytes ?? 0;
+    this.#rolledBytes += this.#file?.usedBytes ?? 0;
     this.#file?.close();
     this.#file = null;
     this.#isCloseAsked = false;

@@ -4,9 +4,7 @@ import { type Random, randomBelow } from "../../base/random.ts";
 export interface RollLimits {
   /** Number of txns (`snapCount`). Less than 2 counts as 2. */
   readonly snapCount: number;
-  /**
-   * Maximum total size of the logs, including zero padding (`snapSizeLimitInKb`). 0 or less means no limit.
-   */
+  /** Bytes of txns (`snapSizeLimitInKb`). 0 or less means no limit. */
   readonly snapSizeLimitBytes: number;
 }
 
@@ -37,7 +35,7 @@ export class RollPolicy {
 
   /**
    * @param txns Number of txns since the last snapshot began.
-   * @param logBytes Length of the logs since then, including the zeros at their end.
+   * @param logBytes Their size. Apache also counts the preallocated zeros, and may roll at each write.
    */
   isDue(txns: number, logBytes: number): boolean {
     return txns > this.#txnsMax || logBytes > this.#bytesMax;

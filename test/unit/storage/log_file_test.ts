@@ -21,7 +21,7 @@ function openFile() {
 
 test("a new log file has its header and its length, and takes hardly any room", () => {
   const { disk, file } = openFile();
-  expect([disk.usedBytes, file.fileBytes, file.isEmpty]).toEqual([3 * 4096, 16 + preallocBytes, true]);
+  expect([disk.usedBytes, file.usedBytes, file.isEmpty]).toEqual([3 * 4096, 16, true]);
   expect(Buffer.compare(disk.bytesOf(file.path), logFile([], preallocBytes))).toBe(0);
 });
 

@@ -6,7 +6,7 @@
 import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import type { LogWriter } from "../../../src/storage/log/log_writer.ts";
+import type { LogWriter, LogWriterOptions } from "../../../src/storage/log/log_writer.ts";
 import { computePaddedLogBytes } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryOf } from "../../kit/txns.ts";
@@ -299,26 +299,36 @@ describe("a roll", () => {
     expect(readZxids(disk).length).toBe(200);
   });
 
-  test("also happens by the size of the logs, with padding", () => {
-    const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { rollPolicy: rollPolicy(1e9, 128 * 1024) });
-    for (let zxid = 1; zxid <= 60; zxid++) {
-      append(log, zxid, 4000);
-      log.flush();
-    }
-    expect(effects.lines.filter((line) => line === "snapshot wanted").length).toBeGreaterThan(1);
-  });
+  describe.each([0, 64, 100, 1024])("with %d KB preallocated", (preallocKb) => {
+    const limitBytes = 100 * 1024;
 
-  test("by the length of a file asks for no snapshot", () => {
-    const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { fileBytesLimit: 100 * 1024 });
-    for (let zxid = 1; zxid <= 60; zxid++) {
-      append(log, zxid, 4000);
-      log.flush();
+    /** Writes 60 txns of about 4 KB, one at a time. */
+    function write(options: Partial<LogWriterOptions>) {
+      const { disk, effects } = setUp();
+      const log = openLog(disk, effects, { preallocBytes: preallocKb * 1024, ...options });
+      for (let zxid = 1; zxid <= 60; zxid++) {
+        append(log, zxid, 4000);
+        log.flush();
+      }
+      const snapshots = effects.lines.filter((line) => line === "snapshot wanted").length;
+      return { disk, snapshots, logs: namesIn(disk).filter((name) => name.startsWith("log.")) };
     }
-    expect(effects.lines).not.toContain("snapshot wanted");
-    expect(namesIn(disk).length).toBeGreaterThan(1);
-    expect(readZxids(disk).length).toBe(60);
+
+    test("happens between half of snapSizeLimitInKb of txns and all of it, and asks for a snapshot", () => {
+      const { snapshots } = write({ rollPolicy: rollPolicy(1e9, limitBytes) });
+      expect(snapshots).toBeWithin(2, 5);
+    });
+
+    test("happens after txnLogSizeLimitInKb of txns, and asks for no snapshot", () => {
+      const { disk, snapshots, logs } = write({ fileBytesLimit: limitBytes });
+      expect([snapshots, logs]).toEqual([0, ["log.1", "log.1b", "log.35"]]);
+      expect(readZxids(disk).length).toBe(60);
+    });
+
+    test("does not happen without a limit", () => {
+      const { snapshots, logs } = write({});
+      expect([snapshots, logs]).toEqual([0, ["log.1"]]);
+    });
   });
 });
 
