@@ -12,7 +12,7 @@ import {
 import { formatHostAndPort } from "../../base/host.ts";
 import { type HostNames, noAddress } from "../../base/host_names.ts";
 import { chooseListenAddress, normalizeAddress } from "./address.ts";
-import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
+import { BunSocket, type RawEvents, socketHandlers } from "./bun_socket.ts";
 import { listensOnIpv6, systemNames } from "./system_names.ts";
 import type { DialTls } from "../tls/tls_dial.ts";
 import { TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
@@ -217,7 +217,7 @@ function connectTo(
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     let late = false;
-    let connected: RawSocket | null = null;
+    let isConnected = false;
     const disarm = () => {
       clearTimeout(timer);
       signal.onabort = null;
@@ -226,14 +226,14 @@ function connectTo(
       disarm();
       reject(new Error(`Cannot connect to ${formatHostAndPort(address, port)}: ${why}`, { cause }));
     };
+    // A TLS handshake that has begun goes on, and `open` still gets its connection. Otherwise a `cnxTimeout`
+    // below two round trips would prevent every election.
     const giveUp = (why: string) => {
       late = true;
-      connected?.terminate();
       fail(why);
     };
     const timer = setTimeout(
-      () =>
-        giveUp(`no ${connected === null ? "answer" : "TLS handshake"} within ${Math.round(timeoutMs)} ms`),
+      () => giveUp(`no ${isConnected ? "TLS handshake" : "answer"} within ${Math.round(timeoutMs)} ms`),
       timeoutMs,
     );
     signal.onabort = () => giveUp("the host name now resolves to a different address");
@@ -250,7 +250,7 @@ function connectTo(
           }
           if (keepAlive) raw.setKeepAlive(true);
           if (secure !== undefined) {
-            connected = raw;
+            isConnected = true;
             return secure.dialSecurely(raw, { ...secure, address }, {
               done(tls, certificate) {
                 disarm();

@@ -4,7 +4,7 @@ import type { RawSocket } from "../network/bun_socket.ts";
 import { toServerName } from "./certificate_names.ts";
 import type { FailedHandshakes } from "./failed_handshakes.ts";
 import type { Dialled, PeerNames } from "./peer_names.ts";
-import { makePendingSocketHandlers, readPeerCertificate, upgradeToTls } from "./tls_upgrade.ts";
+import { handshakeMs, makePendingSocketHandlers, readPeerCertificate, upgradeToTls } from "./tls_upgrade.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
 import { judgeSafely, makeVerdict } from "./verdict.ts";
 
@@ -37,9 +37,11 @@ export function dialSecurely(
   const fail = (reason: string) => {
     if (isOver) return;
     isOver = true;
+    clearTimeout(timer);
     end.failed(reason);
     socket.terminate();
   };
+  const timer = setTimeout(() => fail(`no TLS handshake within ${handshakeMs} ms`), handshakeMs);
   const onHandshake = (tls: RawSocket, error: Error | null) => {
     const { problem, certificate } = judgeSafely(() => {
       const shown = readPeerCertificate(tls);
@@ -53,6 +55,7 @@ export function dialSecurely(
       return fail(problem);
     }
     isOver = true;
+    clearTimeout(timer);
     end.done(tls, certificate);
   };
   try {

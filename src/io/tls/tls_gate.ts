@@ -15,6 +15,7 @@ import type { TlsIdentity } from "./tls_identity.ts";
 import {
   cancelHello,
   dropHellos,
+  handshakeMs,
   makePendingSocketHandlers,
   queueHello,
   readPeerCertificate,
@@ -23,8 +24,6 @@ import {
 } from "./tls_upgrade.ts";
 import { judgeSafely, makeVerdict, type Verdict } from "./verdict.ts";
 
-/** The other side must finish its handshake in this time, in ms. */
-const handshakeMs = 10_000;
 /** Largest number of pending handshakes on a port for clients. */
 const clientHandshakesMax = 2000;
 /**

@@ -2,6 +2,9 @@
 import { type RawEvents, type RawSocket, socketHandlers } from "../network/bun_socket.ts";
 import { HelloQueue } from "./hello_queue.ts";
 
+/** The other side must finish its handshake in this time, in ms. */
+export const handshakeMs = 10_000;
+
 /** A method of Bun's sockets that node:tls uses, and Bun's types leave out. */
 interface Upgradable {
   upgradeTLS(options: object): readonly [raw: RawSocket, tls: RawSocket];

@@ -83,13 +83,6 @@ describe("a dial with TLS", () => {
     return { ...dial, watch, end: handshake.mock.calls[0][2] };
   }
 
-  test("drops its connection if the handshake takes too long", async () => {
-    const { dialed, raw } = await beginHandshake();
-    jest.advanceTimersByTime(1000);
-    expect(raw.terminate).toHaveBeenCalledTimes(1);
-    expect((await failure(dialed)).message).toEndWith("no TLS handshake within 1000 ms");
-  });
-
   test("that succeeds has the peer's certificate, and is closed if that is revoked", async () => {
     const certificate = { subject: "CN=zk2", issuer: "CN=CA", serial: "1" };
     const { dialed, isArmed, watch, end } = await beginHandshake();

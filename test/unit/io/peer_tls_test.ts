@@ -1,6 +1,8 @@
 /** The network between servers that speak TLS to each other, with the stores of `test/unit/tls/stores`. */
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import type { LogFields } from "../../../src/base/log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -86,8 +88,8 @@ async function listen(network: Network) {
 }
 
 /** Connects, sends a text and hangs up, as servers do on the election port. */
-async function say(network: Network, port: number, text = "hello"): Promise<void> {
-  await network.dial("localhost", port, 5000, (socket) => {
+async function say(network: Network, port: number, text = "hello", timeoutMs = 5000): Promise<void> {
+  await network.dial("localhost", port, timeoutMs, (socket) => {
     socket.write(new TextEncoder().encode(text));
     socket.end();
     return { onData() {}, onDrain() {}, onClose() {} };
@@ -104,7 +106,54 @@ const plain = new BunNetwork();
 
 networkSuite("the network between servers with TLS", () => server().network, 100);
 
+describe("a dial whose handshake takes longer than its timeout", () => {
+  /** Dials a port that takes the connection and reads nothing, like that of a frozen server. */
+  async function dialPastTimeout() {
+    using timers = spyOn(globalThis, "setTimeout");
+    const frozen = createServer().listen(0, "127.0.0.1").unref();
+    await once(frozen, "listening");
+    const dialled = problem(say(server().network, (frozen.address() as AddressInfo).port, "late", 600_000));
+    const [socket] = await once(frozen, "connection");
+    frozen.close();
+    await once(socket.on("error", () => {}), "readable");
+    const findTimer = (isIt: (ms: number) => boolean) => timers.mock.calls.find(([, ms]) => isIt(ms!))![0];
+    findTimer((ms) => ms > 500_000)();
+    expect(await dialled).toMatch(/no TLS handshake within \d+ ms$/);
+    return { socket, endHandshake: findTimer((ms) => ms === 10_000) };
+  }
+
+  test("closes its socket after 10 s", async () => {
+    const { socket, endHandshake } = await dialPastTimeout();
+    endHandshake();
+    socket.resume();
+    await until("the end of the connection", () => socket.closed);
+  });
+
+  // Otherwise no leader is elected if cnxTimeout is less than two round trips.
+  test("is still used if the handshake ends before that", async () => {
+    const { port, ended } = await listen(server().network);
+    const { socket } = await dialPastTimeout();
+    socket.pipe(connect(port, "127.0.0.1").on("error", () => {})).pipe(socket);
+    expect(await ended(1)).toEqual(["late"]);
+  });
+});
+
 describe("two servers with TLS", () => {
+  test("leave no timer of their handshake", async () => {
+    using timers = spyOn(globalThis, "setTimeout");
+    using cancel = spyOn(globalThis, "clearTimeout");
+    const { port, ended } = await listen(server().network);
+    await say(server().network, port);
+    await ended(1);
+    await problem(say(server(foreign).network, port));
+    const limits = timers.mock.results.filter((_, at) => timers.mock.calls[at][1] === 10_000);
+    expect(limits).toHaveLength(4);
+    await until(
+      "no timer",
+      () => limits.every(({ value }) => cancel.mock.calls.flat().includes(value as never)),
+    );
+  });
+
   test("understand each other, even if one hangs up at once", async () => {
     const [one, other] = [server(), server()];
     const { port, ended } = await listen(one.network);
