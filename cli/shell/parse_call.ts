@@ -451,8 +451,15 @@ export interface QuotingAdvice {
   readonly quotingAdvice?: string;
 }
 
+const lostCompletion =
+  "This line was not run: the Tab after a path arrived as text, and completed nothing. " +
+  "Type the rest of the path, or put a blank before the Tab";
+
 /** Validates an operand. @returns The operand, made absolute if it is a path. */
 function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], context: CallContext): Word {
+  // A Tab that is read together with other keys is text. Without its completion, the path may name a parent.
+  const isPath = spec.kind === "path" || spec.kind === "place" || word.text.startsWith("/");
+  if (context.isPrompt === true && word.source.hasTabAfter && isPath) throw wrongUsage(lostCompletion);
   if (spec.kind === "place" || spec.kind === "servers") refuseEmptyVariable(word);
   if (!word.isPending) spec.check?.(word, context.isPrompt);
   if (spec.kind !== "path") return word;

@@ -48,8 +48,8 @@ export interface Source {
   readonly quoted: string;
   /** The unquoted part of the word. */
   readonly unquoted: string;
-  /** Set if the word ends with an unquoted `/`, and a Tab follows it. */
-  readonly hasTabAfterSlash?: true;
+  /** Set if a Tab directly follows the word. */
+  readonly hasTabAfter?: true;
   readonly uses: readonly Use[];
   /** Names of unset variables, which are kept as literal text. */
   readonly unset: readonly string[];
@@ -207,8 +207,8 @@ class Splitter {
       else this.#readBare(start);
       const quoted = quote === '"' ? line.slice(start + 1, quotesEnd - 1) : "";
       const unquoted = line.slice(quotesEnd, this.#at);
-      const hasTabAfterSlash = line.startsWith("/\t", this.#at - 1) || undefined;
-      words.push(this.#content.word({ start, quoted, unquoted, hasTabAfterSlash }));
+      const hasTabAfter = line[this.#at] === "\t" || undefined;
+      words.push(this.#content.word({ start, quoted, unquoted, hasTabAfter }));
       inWord = this.#at === line.length;
     }
     return { words, openQuote, inWord };

@@ -75,10 +75,6 @@ export function readWords(
       ? scope
       : { ...scope, hasVariable: true, withStat: scope.namesWithFields?.has(name) !== false };
     const { call, help, words, warnings, valueWarnings } = parseCall(command, rest, context);
-    // A Tab that is read together with other keys is text. Without its completion, `/a/` names the parent.
-    if (scope.isPrompt === true && words.some(({ source }) => source.hasTabAfterSlash)) {
-      throw wrongUsage(lostCompletion);
-    }
     if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
     const all = words.some(mayNeedWarning)
@@ -98,9 +94,6 @@ export function readWords(
   }
 }
 
-const lostCompletion = "This line was not run: the Tab after / arrived as text, and completed nothing. " +
-  "Type the rest of the path, or remove the Tab";
-
 function explainMissingCommand(word: Word | undefined, name: string | null, { commands }: Scope): string {
   if (word === undefined) return `A command must follow ${name} =`;
   const asText = name === null ? "" : `; to keep text: ${name} = echo TEXT`;
@@ -110,7 +103,7 @@ function explainMissingCommand(word: Word | undefined, name: string | null, { co
 
 function endsInComment(command: ShellCommand, words: readonly Word[], scope: Scope): boolean {
   try {
-    return parseCall(command, words, scope).words.length < words.length;
+    return parseCall(command, words, { ...scope, isPrompt: false }).words.length < words.length;
   } catch {
     return false;
   }

@@ -361,31 +361,48 @@ describe("a Tab that has arrived as text", () => {
   }
 
   test.each([
+    "deleteall /jobs\t",
+    "deleteall jobs\t",
     "deleteall /jobs/\t",
     "deleteall jobs/\t\t",
-    "deleteall /jobs/\t --json",
+    "deleteall /jobs\t --json",
+    "deleteall /jobs\t/jobs/old",
+    "deleteall /jobs/old /jobs\t",
     "deleteall '/jobs'/\t",
-  ])(
-    "is refused at the prompt in %j",
-    async (line) => {
-      expect(await runAt("prompt", [line]))
-        .toEqual({ codes: [2], children: ["jobs"], err: expect.stringContaining("the Tab after /") });
-    },
-  );
+    "deleteall '/jobs/'\t",
+    'deleteall "jobs"\t',
+    "deleteall /jobs\t# don't",
+    "mv /jobs new\t",
+    "cd jobs\t",
+    "create /new /jobs\t",
+    "path = echo '/jobs'\t",
+  ])("is refused at the prompt in %j", async (line) => {
+    expect(await runAt("prompt", [line]))
+      .toEqual({ codes: [2], children: ["jobs"], err: expect.stringContaining("the Tab after a path") });
+  });
 
-  test.each(["deleteall /jobs\t", "deleteall\t/jobs/ \t", "deleteall '/jobs/'\t", "deleteall /jobs # a/\t"])(
+  test.each([
+    "deleteall /jobs \t",
+    "deleteall\t/jobs/ \t",
+    "deleteall --json\t/jobs",
+    "deleteall /jobs # /a\t",
+  ])(
     "is a blank in %j",
     async (line) => {
       expect(await runAt("prompt", [line])).toMatchObject({ codes: [0], children: [] });
     },
   );
 
+  test("is a blank after data that is no path", async () => {
+    expect((await runAt("prompt", ["set /jobs a/\t"])).codes).toEqual([0]);
+  });
+
   test("is a blank in a script", async () => {
-    expect((await runAt("file", ["set /jobs a/\t"])).codes).toEqual([0]);
+    expect((await runAt("file", ["set /jobs\t/a/\t"])).codes).toEqual([0]);
   });
 
   test("is text in quotes, and after a backslash", async () => {
-    expect((await runAt("prompt", ['set /jobs "a/\t"', "set /jobs a/\\\t"])).codes).toEqual([0, 0]);
+    expect((await runAt("prompt", ['set /jobs "/a\t"', "set /jobs /a\\\t"])).codes).toEqual([0, 0]);
   });
 
   test.each([

@@ -12,7 +12,7 @@ describe("splitLine()", () => {
 
   test("gives the same words and positions for spaces as for tabs", () => {
     for (const line of ["", " ", "ls", "ls ", "  set  /zoë {x;y} # z", "a = get -s /a  "]) {
-      expect(splitLine(line)).toEqual(splitLine(line.replaceAll(" ", "\t")));
+      expect(splitLine(line.replaceAll(" ", "\t"))).toMatchObject(splitLine(line));
     }
   });
 
