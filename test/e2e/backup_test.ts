@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import {
+  chmodSync,
   chownSync,
   copyFileSync,
   existsSync,
@@ -18,7 +19,7 @@ import { join } from "node:path";
 import { connect, Perms, type ZooKeeper } from "../../mod.ts";
 import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
-import { runProcess } from "../kit/process.ts";
+import { runProcess, runProcessSync } from "../kit/process.ts";
 import { type RunningServer, startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
@@ -231,12 +232,45 @@ test.skipIf(process.getuid?.() !== 0)(
   },
 );
 
-test.skipIf(process.getuid?.() !== 0 || process.platform !== "linux")(
-  "root initializes a dataDir without changing the owner of a linked myid, and also without the right to chown",
+test.skipIf(process.getuid?.() !== 0)(
+  "root gives away only the files that it has restored, also if version-2 is a link",
   async () => {
-    for (const prefix of [[], ["setpriv", "--bounding-set", "-chown"]]) {
+    const [home, linked, nobody] = [makeTempDir(), makeTempDir(), 65534];
+    const [source, backup] = [await startServer(), makeTempPath()];
+    await runZoon(["backup", "save", source.dataDir, backup], { mustSucceed: true });
+    await source.stop();
+    chownSync(home, nobody, nobody);
+    symlinkSync(linked, join(home, "version-2"));
+    for (const name of ["other", "currentEpoch"]) writeFileSync(join(linked, name), "1");
+    const { out } = await runZoon(["backup", "restore", backup, home, "--move-old", "--json"], {
+      mustSucceed: true,
+    });
+    const [moved] = JSON.parse(out).oldData;
+    const listOwners = (directory: string) =>
+      Object.fromEntries(
+        [".", ...readdirSync(directory)].map((name) => [name, statSync(join(directory, name)).uid]),
+      );
+    const { ".": own, other, ...restored } = listOwners(linked);
+    expect([own, other, Object.values(restored)]).toEqual([0, 0, [nobody, nobody, nobody]]);
+    expect(listOwners(moved)).toEqual({ ".": nobody, currentEpoch: 0 });
+  },
+);
+
+for (
+  const [condition, ...prefix] of [
+    ["with all rights"],
+    ["without the right to chown", "setpriv", "--bounding-set", "-chown"],
+    ["if the owner is not mapped", "unshare", "--map-root-user"],
+  ]
+) {
+  const canRun = process.getuid?.() === 0 && process.platform === "linux" &&
+    runProcessSync([...prefix, "true"]).code === 0;
+  test.skipIf(!canRun)(
+    `root initializes a dataDir, and leaves the owner of a linked myid, ${condition}`,
+    async () => {
       const [home, myid, zooCfg] = [makeTempDir(), makeTempPath("myid"), makeTempPath("zoo.cfg")];
       chownSync(home, 65534, 65534);
+      chmodSync(home, 0o777);
       symlinkSync(myid, join(home, "myid"));
       writeFileSync(zooCfg, `dataDir=${home}\nclientPort=0\n`);
       const words = ["zk-server-initialize", `--configfile=${zooCfg}`, "--myid=1"];
@@ -246,6 +280,6 @@ test.skipIf(process.getuid?.() !== 0 || process.platform !== "linux")(
         0,
         prefix.length > 0 ? 0 : 65534,
       ]);
-    }
-  },
-);
+    },
+  );
+}

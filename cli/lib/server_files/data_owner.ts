@@ -13,9 +13,9 @@ export function chownToDataDirOwner(dataDir: string, paths: readonly string[]): 
   try {
     // A link may lead out of the directory, as Debian's myid does.
     for (const path of paths) if (statIfIntact(path) !== undefined) lchownSync(path, uid, gid);
-  } catch (error) {
-    // Root may lack that right in a container. The server then often runs as root, too.
-    if ((error as NodeJS.ErrnoException).code !== "EPERM") throw error;
+  } catch {
+    // In a container, root may lack that right, or the owner may not be mapped. The server then often runs as
+    // root, too.
     warnOnce(
       `the new files belong to root, since it may not give them to the owner of ${dataDir}: run chown if the server needs that`,
     );

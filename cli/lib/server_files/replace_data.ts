@@ -1,10 +1,10 @@
-import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 import type { History } from "../../../src/protocol/data_summary.ts";
 import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
 import { lockDataDirs } from "../../../src/storage/data_lock.ts";
+import { historyCopyName, historyName, snapshotName } from "../../../src/storage/file_names.ts";
 import { makeOldFilesDirName } from "../../../src/storage/recovery/moved_files.ts";
 import {
   applyOperatorDecision,
@@ -85,10 +85,13 @@ function restoreTo({ config, dirs, old }: Target, tree: DataTree, history: Histo
   const lock = lockDataDirs(nodeDisk, [dataDir, dataLogDir], processIdentity);
   try {
     const moved = replaceData(nodeDisk, { dirs, tree, history, old, aside });
-    for (const directory of [dirs.snapshots, ...moved]) {
-      const files = readdirSync(directory).map((name) => join(directory, name));
-      chownToDataDirOwner(dataDir, [directory, ...files]);
-    }
+    // `version-2` may be a link to a directory with files of other users.
+    const written = [snapshotName(tree.lastProcessedZxid), historyName, historyCopyName];
+    chownToDataDirOwner(dataDir, [
+      dirs.snapshots,
+      ...written.map((name) => join(dirs.snapshots, name)),
+      ...moved,
+    ]);
     return moved;
   } finally {
     lock.release();
