@@ -20,6 +20,11 @@ export function parseIpv6Groups(address: string): number[] | undefined {
   return groups.map((group) => parseInt(group, 16));
 }
 
+/** @returns A host name as certificates and TLS have it: without the dot that makes it absolute in DNS. */
+export function dropFinalDot(host: string): string {
+  return host.replace(/(?<=.)\.$/, "");
+}
+
 /** True for an IP address, false for a host name. */
 export function isNumeric(host: string): boolean {
   return host.includes(":") || /^\d+(?:\.\d+){3}$/.test(host);

@@ -3,16 +3,26 @@
  * (`sslQuorum`), and afterwards.
  */
 import { expect, test } from "bun:test";
-import { writeFileSync } from "node:fs";
+import { globSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
+import { formatHostAndPort } from "../../src/base/host.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
 import { hasIpv6 } from "../kit/ipv6.ts";
+import {
+  alternativeNames,
+  buildCertificate,
+  commonName,
+  dnsName,
+  ipAddress,
+} from "../kit/raw_certificate.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
 import { writeKeyStore } from "../kit/tls_crowd.ts";
 import { runZoon } from "../kit/zoon.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { withEnsemble } from "../kit/ensemble.ts";
+import { ensureDebianPackages } from "./install.ts";
 import { target } from "./target.ts";
 import { locateStore } from "../kit/tls_stores.ts";
 
@@ -54,9 +64,12 @@ test("servers with TLS, without, and with both understand each other", async () 
   );
 });
 
-// Java closes a connection that has an IPv6 address as its server name (SNI).
-test.skipIf(!hasIpv6)("a member and the bench reach Apache by TLS at an IPv6 address", async () => {
-  const store = writeKeyStore(makeTempPath("store.pem"), "P-256");
+/**
+ * Starts an ensemble of Apache and Zoon, both at `host`.
+ *
+ * @returns The servers, and the flags with which a command reaches Apache by TLS.
+ */
+async function startPairAt(host: string, store: string, env?: Record<string, string>) {
   const [securePort, ...ports] = await Promise.all(Array.from({ length: 5 }, freePort));
   const start = (id: number, flavor: "zoon" | "apache-3.10", own: Record<string, string> = {}) => {
     const dataDir = makeTempDir();
@@ -64,29 +77,54 @@ test.skipIf(!hasIpv6)("a member and the bench reach Apache by TLS at an IPv6 add
     const cfg = {
       initLimit: "30",
       syncLimit: "30",
-      "server.1": `[::1]:${ports[0]}:${ports[1]}`,
-      "server.2": `[::1]:${ports[2]}:${ports[3]}`,
+      "server.1": `${formatHostAndPort(host, ports[0])}:${ports[1]}`,
+      "server.2": `${formatHostAndPort(host, ports[2])}:${ports[3]}`,
       sslQuorum: "true",
       "ssl.quorum.keyStore.location": store,
       "ssl.quorum.trustStore.location": store,
       ...own,
     };
     const properties = flavor === "zoon" ? undefined : { "java.net.preferIPv4Stack": "false" };
-    return startServer({ flavor, dataDir, cfg, properties });
+    return startServer({ flavor, dataDir, cfg, properties, env });
   };
   // The server with the higher id dials.
   const servers = await Promise.all([
     start(1, "apache-3.10", {
       serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
       secureClientPort: String(securePort),
-      secureClientPortAddress: "::1",
+      secureClientPortAddress: host,
       "ssl.keyStore.location": store,
       "ssl.trustStore.location": store,
     }),
     start(2, "zoon"),
   ]);
-  const flags = ["-s", `[::1]:${securePort}`, "--ca", store, "--cert", store];
-  const load = ["--connections", "1", "--keys", "1", "--duration", "200ms"];
+  return { servers, flags: ["-s", formatHostAndPort(host, securePort), "--ca", store, "--cert", store] };
+}
+
+const load = ["--connections", "1", "--keys", "1", "--duration", "200ms"];
+
+// Java closes a connection that has an IPv6 address as its server name (SNI).
+test.skipIf(!hasIpv6)("a member and the bench reach Apache by TLS at an IPv6 address", async () => {
+  const { servers, flags } = await startPairAt("::1", writeKeyStore(makeTempPath("store.pem"), "P-256"));
   expect(await runZoon(["bench", ...flags, ...load])).toMatchObject({ code: 0 });
+  await Promise.all(servers.map((server) => server.kill()));
+});
+
+// It does the same for a name with a final dot.
+test("a member, the shell and the bench reach Apache by TLS at a name with a final dot", async () => {
+  const name = "zk.localhost";
+  const [store, hosts] = [makeTempPath("store.pem"), makeTempPath("hosts")];
+  const { key, cert } = buildCertificate({
+    subject: commonName(name),
+    extensions: [alternativeNames(dnsName(name), ipAddress(127, 0, 0, 1))],
+  });
+  writeFileSync(store, key + cert);
+  writeFileSync(hosts, `127.0.0.1 localhost ${name} ${hostname()}\n`);
+  // This library gives a process a hosts file of its own.
+  ensureDebianPackages(["libnss-wrapper"], () => globSync("/usr/lib/*/libnss_wrapper.so").length > 0);
+  const env = { LD_PRELOAD: "libnss_wrapper.so", NSS_WRAPPER_HOSTS: hosts };
+  const { servers, flags } = await startPairAt(`${name}.`, store, env);
+  expect(await runZoon(["shell", ...flags, "ls", "/"], { env })).toMatchObject({ code: 0 });
+  expect(await runZoon(["bench", ...flags, ...load], { env })).toMatchObject({ code: 0 });
   await Promise.all(servers.map((server) => server.kill()));
 });

@@ -4,6 +4,7 @@ import type { TLSSocket } from "node:tls";
 import type { ClientNetwork } from "../../client/environment.ts";
 import type { TlsOptions } from "../../client/types.ts";
 import { isSameBytes } from "../../base/bytes.ts";
+import { dropFinalDot } from "../../base/host.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import { offeredCurves } from "../../tls/curves.ts";
 import { parsePemBlocks, tidyPem } from "../../tls/pem.ts";
@@ -102,7 +103,7 @@ export function connectSecurely(
     cert: tidyPemIfString(cert),
     key: prepareKey(key, identity.passphrase),
     // SNI does not allow an IP address. Without a name, Node checks the certificate against the address.
-    ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
+    ...(isIP(dropFinalDot(serverName)) === 0 ? { servername: dropFinalDot(serverName) } : {}),
     ...(ca === undefined ? {} : { ca: anchors }),
     allowPartialTrustChain: true,
     ...("bun" in process.versions ? { ecdhCurve: offeredCurves } : {}),

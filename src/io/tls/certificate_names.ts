@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { dropFinalDot } from "../../base/host.ts";
 
 /** Returns the addresses of a name; none if it cannot be resolved. */
 export type Resolve = (name: string) => Promise<readonly string[]>;
@@ -52,7 +53,7 @@ export function matchesHost(certificate: X509Certificate, host: string): boolean
   if (host === "") return false;
   // The check throws for an IPv6 address with a zone, such as fe80::1%eth0.
   if (isIP(host) !== 0) return certificate.checkIP(host.replace(/%.*/, "")) !== undefined;
-  return certificate.checkHost(host, { partialWildcards: false }) !== undefined;
+  return [host, dropFinalDot(host)].some((name) => certificate.checkHost(name, { partialWildcards: false }));
 }
 
 /** Extended key usages, by OID. */
@@ -92,9 +93,10 @@ export function listDnsNames(certificate: X509Certificate): string[] {
 
 /**
  * @param host A host name or an address, also in the brackets of a URL.
- * @returns The name by which the other side may choose its certificate (SNI); "" sends none. An address is
- *   not allowed there, and Java closes the connection for one of IPv6. Without a name, Bun would send it.
+ * @returns The name by which the other side may choose its certificate (SNI); "" sends none. SNI allows only
+ *   letters, digits, hyphens and dots, and no address. Java closes the connection for other names.
  */
 export function toServerName(host: string): string {
-  return isIP(host.replace(/^\[|\]$/g, "")) === 0 ? host : "";
+  const name = dropFinalDot(host);
+  return isIP(name) === 0 && /^[a-z\d]+(?:(?:\.|-+)[a-z\d]+)*$/i.test(name) ? name : "";
 }
