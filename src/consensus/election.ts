@@ -295,16 +295,10 @@ export class Election {
     if (isLooking && elected.hasMovedOn(from, notification)) {
       if (notification.electionEpoch === this.#round) this.#unfinishedWith = this.#decidedWith;
       // Do not answer the leader: it might count this server as a follower and lead after all.
-      return this.#effects.leaderLeft("moved on");
+      return this.#effects.leaderLeft();
     }
-    if (elected.hasLostQuorum(from, notification, this.#membership)) {
-      return this.#effects.leaderLeft("moved on");
-    }
+    if (elected.hasLostQuorum(from, notification, this.#membership)) return this.#effects.leaderLeft();
     if (!isLooking) return;
-    // Followers that give up a stuck leader in turns would send each other back to it for ever.
-    if (this.#state === "FOLLOWING" && this.#effects.isLeaderOverdue?.()) {
-      return this.#effects.leaderLeft("overdue");
-    }
     this.#looking.add(from);
     this.#sendResult(from);
     if (this.#state === "LEADING") this.#effects.peerLooking(from, copyVote(notification));

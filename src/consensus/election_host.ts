@@ -44,16 +44,11 @@ export interface ElectionEffects {
   configSeen(from: ServerId, text: string): boolean;
   /** Called when a voter is LOOKING and proposes `vote` while this server is the leader. */
   peerLooking(from: ServerId, vote: Vote): void;
-  /** @returns True if this server follows a leader that should have answered on its quorum port by now. */
-  isLeaderOverdue?(): boolean;
   /**
-   * The elected leader will not lead. The host starts to look again at once; otherwise it would notice only
-   * after a timeout.
-   *
-   * @param cause "moved on": the leader votes for another server now, or its voters do. "overdue": see
-   *   {@link isLeaderOverdue}.
+   * The elected leader will not lead: it votes for another server now, or its voters do. The host starts to
+   * look again at once; otherwise it would notice only after a timeout.
    */
-  leaderLeft(cause: "moved on" | "overdue"): void;
+  leaderLeft(): void;
 }
 
 export interface ElectionTimes {

@@ -80,9 +80,9 @@ export class Voter {
         if (isNewer) this.#received.markOutdated(from);
         return isNewer;
       },
-      leaderLeft: (cause) => {
+      leaderLeft: () => {
         this.#phase = "between";
-        host.leaderLeft(cause);
+        host.leaderLeft();
       },
     });
   }

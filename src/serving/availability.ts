@@ -9,8 +9,6 @@ type Elected = Pick<Vote, "leader" | "electionEpoch">;
  * Leader.lead, Follower.followLeader). Times are monotonic.
  */
 export class Availability {
-  /** True if the last election had the same winner and round as the one before. */
-  isRejoining = false;
   readonly #metrics: ServerMetrics;
   #lookingSinceMs: number | null = null;
   #unavailableSinceMs: number | null;
@@ -29,9 +27,9 @@ export class Availability {
   /** Records the election time once a leader is elected, or designated by a reconfiguration. */
   onElected(elected: Elected, nowMs: number): void {
     // A server that has only lost its connection finds the result of the same election again.
-    this.isRejoining = this.#lookingSinceMs !== null && elected.leader === this.#lastElected?.leader &&
+    const isRejoining = this.#lookingSinceMs !== null && elected.leader === this.#lastElected?.leader &&
       elected.electionEpoch === this.#lastElected.electionEpoch;
-    if (!this.isRejoining) this.#metrics.elections.record(1);
+    if (!isRejoining) this.#metrics.elections.record(1);
     this.#lastElected = elected;
     if (this.#lookingSinceMs !== null) this.#metrics.electionTime.record(nowMs - this.#lookingSinceMs);
     this.#lookingSinceMs = null;

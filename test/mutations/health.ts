@@ -82,13 +82,6 @@ export const health: readonly Mutation[] = [
     noticedBy: ["stuck-follower"],
   },
   {
-    bug: "followers send each other back to a leader that is stuck",
-    file: "src/server/member/member_election.ts",
-    from: "this.#host.isLeaderOverdue &&",
-    to: "false &&",
-    noticedBy: ["stuck-leader"],
-  },
-  {
     bug: "an unreachable server runs against sick ones",
     file: "src/consensus/eligibility.ts",
     from: 'ineligibleReason !== "sick" && canElect(linked)',

@@ -1,7 +1,6 @@
 /**
- * Followers leave an Apache leader that is stuck (`scenarios/stuck_voters.ts`). They must not leave one that
- * is only slow, as with a large database. The simulator has no Apache, so one server is changed to act
- * like it.
+ * Followers must not leave an Apache leader that is slow, as with a large database. The simulator has no
+ * Apache, so one server is changed to act like it.
  */
 import { expect, test } from "bun:test";
 import { ElectedLeader } from "../../src/consensus/elected_leader.ts";

@@ -31,11 +31,6 @@ export class ElectionBackoff {
     this.#failedSnapshots = 0;
   }
 
-  /** A learner has waited for its leader in vain. That was delay enough. */
-  onJoinOverdue(): void {
-    this.#failures = 0;
-  }
-
   onDiskFailed(nowMs: number, wasSnapshot = false): void {
     this.#notBeforeMs = nowMs +
       backoffMs(timeouts.retry.disk, wasSnapshot ? this.#failedSnapshots++ : 0);

@@ -120,13 +120,6 @@ export class Lifecycle {
     return backoffMs(timeouts.join.answer, this.#joinTimeouts);
   }
 
-  /** True if the last attempt to join a leader timed out, and this one has taken longer than is usual. */
-  isJoinOverdue(nowMs: number): boolean {
-    const state = this.#state;
-    return state.name === "joining" && !state.leads && this.#joinTimeouts > 0 &&
-      nowMs - state.sinceMs >= timeouts.join.answer.firstMs;
-  }
-
   /** @returns What the server must do, in this order. An event that does not fit the state is ignored. */
   handle(event: Event, facts: Facts): Effect[] {
     this.#facts = facts;
@@ -268,7 +261,6 @@ export class Lifecycle {
   }
 
   #onJoinFailed({ leads, sinceMs }: In<"joining">): Effect[] {
-    if (this.isJoinOverdue(this.#facts.nowMs)) this.#backoff.onJoinOverdue();
     // A failure after half of the timeout counts as a timeout: leader and learners start at different times.
     if (this.#facts.nowMs - sinceMs < this.joinTimeoutMs / 2) return [];
     if (!leads) this.#joinTimeouts++;

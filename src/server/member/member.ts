@@ -289,12 +289,6 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     return this.isServing && this.leader?.hasQuorumTimedOut === true;
   }
 
-  get isLeaderOverdue(): boolean {
-    // A stuck leader stays in its round. One that has won a new election may only be slow.
-    return this.#availability.isRejoining && this.learner?.phaseName === "discovery" &&
-      this.#lifecycle.isJoinOverdue(this.core.world.clock.monotonicMs());
-  }
-
   isFollowing(voter: ServerId): boolean {
     return this.leader?.isSynced(voter) === true;
   }

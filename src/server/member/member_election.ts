@@ -32,8 +32,6 @@ export interface MemberElectionHost {
   readonly hasUnloggedTxns: boolean;
   /** True if this server leads, and has not heard from a quorum for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
-  /** True if this server joins the winner of the same round again, and that leader still does not answer. */
-  readonly isLeaderOverdue: boolean;
   /** A leader was elected, which may be this server. */
   onElected(leader: ServerId): void;
   /** {@link MemberElection.deadlineMs} may have changed. */
@@ -323,14 +321,7 @@ export class MemberElection {
         return isNewer;
       },
       peerLooking: (from, vote) => this.#host.onPeerLooking(from, vote),
-      // A leader that runs Zoon stops saying that it leads when no quorum reaches it.
-      isLeaderOverdue: () => this.#host.isLeaderOverdue && !this.runsZoon(this.leader),
-      leaderLeft: (cause) =>
-        this.#host.scheduleEnd(
-          cause === "moved on"
-            ? "the elected leader has joined another election"
-            : "the elected leader does not answer, and another voter is looking for a leader",
-        ),
+      leaderLeft: () => this.#host.scheduleEnd("the elected leader has joined another election"),
     };
   }
 }

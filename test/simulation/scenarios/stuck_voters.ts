@@ -131,26 +131,6 @@ const followerGivesUpLate: Scenario = {
   },
 };
 
-const stuckLeader: Scenario = {
-  name: "stuck-leader",
-  summary: "A deposed leader says for ever that it leads. Its followers give up in turns, and still elect",
-  run(trace) {
-    for (const rule of ["drops", "refuses"] as const) {
-      for (const apartMs of [0, 1500, 3000, 7000, 100_000]) {
-        const stage = new StuckStage({ trace });
-        const { leader, others } = stage;
-        others[0].kill();
-        stage.ensemble.network.blockPort(leader.host, ports.quorum, rule);
-        stage.hang(leader, { state: "LEADING" });
-        stage.pass(1000 + apartMs);
-        others[0].start();
-        // Each follower tries the port for `syncLimit`.
-        stage.untilServing(others, 22_000);
-      }
-    }
-  },
-};
-
 const stuckCandidate: Scenario = {
   name: "stuck-candidate",
   summary: "The best candidate never leaves its round, and never leads. The others elect without it",
@@ -180,7 +160,6 @@ const stuckInAnOldRound: Scenario = {
 export const stuckVoters: readonly Scenario[] = [
   stuckFollower,
   followerGivesUpLate,
-  stuckLeader,
   stuckCandidate,
   stuckInAnOldRound,
 ];

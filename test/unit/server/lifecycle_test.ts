@@ -161,13 +161,6 @@ test.each(table)("%s", (_title, before, event, expected) => {
   expect(["step" in state ? state.step : state.name, ...texts].join("; ")).toBe(expected);
 });
 
-test("a leader is overdue after 1 s, but only if the last attempt to join has timed out", () => {
-  const again = [...learner, { ...end, afterMs: 1000 }, check, ...learner.slice(1)];
-  expect(play(learner).lifecycle.isJoinOverdue(9000)).toBe(false);
-  expect(play(again).lifecycle.isJoinOverdue(1999)).toBe(false);
-  expect(play(again).lifecycle.isJoinOverdue(2000)).toBe(true);
-});
-
 test("the wait for a winner doubles when it runs out, until the server serves", () => {
   const timedOut = [...learner, { ...end, afterMs: 1000 }, check];
   expect(play([...learner, end]).lifecycle.joinTimeoutMs).toBe(1000);

@@ -13,7 +13,6 @@ const host: MemberElectionHost = {
   wantsSnapshot: false,
   hasUnloggedTxns: false,
   hasQuorumTimedOut: false,
-  isLeaderOverdue: false,
   onElected: () => {},
   onElectionStep: () => {},
   onPeerLooking: () => {},
