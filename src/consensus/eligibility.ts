@@ -228,15 +228,18 @@ function applyCandidacyWait(
   const next: Candidacy = ineligibleReason === null ? "bootstraps" : "last resort";
   if (last.candidacy === next && !waitsForData(input, ballots)) return { ...unchanged, candidacy: next };
 
-  const couldWin = isEmpty
-    ? areAllNew(input, ballots)
-    : hasQuorum(membership, [membership.self, ...votes.keys()]);
-  if (!couldWin) return unchanged;
-  const followedUntilMs = computeFollowedUntilMs(input, votes);
+  const followers = findLastFollowers(input, votes);
+  const followedUntilMs = computeFollowedUntilMs(input, followers);
   if (nowMs < followedUntilMs) return { candidacy, waitsSinceMs: Infinity, candidateAtMs: followedUntilMs };
+  // A voter that has not given up this server by now is stuck, and helps to elect nobody.
+  const canElect = (voters: ServerId[]) =>
+    hasQuorum(membership, voters.filter((id) => !followers.includes(id)));
+  const couldWin = isEmpty ? areAllNew(input, ballots) : canElect([membership.self, ...votes.keys()]);
+  if (!couldWin) return unchanged;
   const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
   const readyMs = isEmpty ? computeBootstrapTimeMs(input, ballots, waitsSinceMs) : 0;
-  const candidateAtMs = Math.max(readyMs, waitsSinceMs) + computeIneligibleWaitMs(input, votes, ballots);
+  const candidateAtMs = Math.max(readyMs, waitsSinceMs) +
+    computeIneligibleWaitMs(input, votes, ballots, canElect);
   return nowMs < candidateAtMs
     ? { candidacy, waitsSinceMs, candidateAtMs }
     : { ...unchanged, candidacy: next, waitsSinceMs };
@@ -251,16 +254,19 @@ function findLastFollowers({ membership, ineligibleReason }: ElectionInput, vote
 
 /**
  * Rule 8: Apache's followers retry a blocked port for the whole `initLimit`, and only then can the others
- * elect a leader. A follower that takes longer is stuck.
+ * elect a leader. A follower that takes longer may be stuck or slow: those of 3.4 take 54 s by default. So it
+ * also gets as much time as the outage had lasted at its vote, and a slow one succeeds in the end.
  *
- * @returns By when all of {@link findLastFollowers} should have given up; 0 if there are none.
+ * @returns By when all `followers` should have given up; 0 if there are none.
  */
-function computeFollowedUntilMs(input: ElectionInput, votes: Votes): number {
+function computeFollowedUntilMs(input: ElectionInput, followers: readonly ServerId[]): number {
   const { heard, idleSinceMs, initLimitMs } = input;
-  const sinceMs = findLastFollowers(input, votes).map((voter) =>
-    Math.max(heard.get(voter)!.changedMs, idleSinceMs)
-  );
-  return Math.max(0, ...sinceMs.map((ms) => ms + initLimitMs + timeouts.election.lateFollowerMs));
+  const untilMs = followers.map((voter) => {
+    const votedMs = Math.max(heard.get(voter)!.changedMs, idleSinceMs);
+    const outageMs = votedMs - idleSinceMs;
+    return votedMs + initLimitMs + timeouts.election.lateFollowerMs + outageMs;
+  });
+  return Math.max(0, ...untilMs);
 }
 
 /** Rule 4: true if this server and the voters that are present are all empty, and form a quorum. */
@@ -300,12 +306,14 @@ function computeBootstrapTimeMs(input: ElectionInput, ballots: Ballots, waitsSin
 }
 
 /** Rule 8: returns how long an ineligible server waits before it becomes a candidate anyway, in ms. */
-function computeIneligibleWaitMs(input: ElectionInput, votes: Votes, { best }: Ballots): number {
+function computeIneligibleWaitMs(
+  input: ElectionInput,
+  votes: Votes,
+  { best }: Ballots,
+  canElect: (voters: ServerId[]) => boolean,
+): number {
   const { data, ineligibleReason, membership } = input;
   if (ineligibleReason === null) return 0;
-  // A voter that has not given up this server by now is stuck, and helps to elect nobody.
-  const stuck = findLastFollowers(input, votes);
-  const canElect = (voters: ServerId[]) => hasQuorum(membership, voters.filter((id) => !stuck.includes(id)));
   // If all servers are empty, an empty one may be a candidate.
   const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
   if (canElect(able.map(([voter]) => voter))) return timeouts.election.ineligibleMs;

@@ -77,9 +77,23 @@ export const health: readonly Mutation[] = [
   {
     bug: "an unreachable server waits for ever for a voter that is stuck following it",
     file: "src/consensus/eligibility.ts",
-    from: "ms + initLimitMs +",
-    to: "ms + Infinity +",
+    from: "votedMs + initLimitMs +",
+    to: "votedMs + Infinity +",
     noticedBy: ["stuck-follower"],
+  },
+  {
+    bug: "an unreachable server counts on stuck followers to elect it",
+    file: "src/consensus/eligibility.ts",
+    from: "canElect([membership.self,",
+    to: "hasQuorum(membership, [membership.self,",
+    noticedBy: ["followers-of-apache-3.4"],
+  },
+  {
+    bug: "a slow follower counts as stuck at each attempt",
+    file: "src/consensus/eligibility.ts",
+    from: "lateFollowerMs + outageMs",
+    to: "lateFollowerMs",
+    noticedBy: ["followers-of-apache-3.4"],
   },
   {
     bug: "an unreachable server runs against sick ones",

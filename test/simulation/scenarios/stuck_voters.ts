@@ -21,9 +21,14 @@ const initLimitMs = 20_000;
 /** How long the stuck voter takes to answer. */
 const answerMs = 30;
 
+interface StuckPort {
+  readonly port: ElectionPort;
+  readonly process: SimProcess;
+  vote: Uint8Array;
+}
+
 class StuckStage extends Stage {
-  #stuck: { readonly port: ElectionPort; readonly process: SimProcess } | undefined;
-  #vote: Uint8Array = new Uint8Array();
+  readonly #stuck = new Map<SimServer, StuckPort>();
 
   constructor(options: StageOptions) {
     super({ ...usualTimes, loginSteps: 0, hasHandshakes: false, ...options });
@@ -40,15 +45,15 @@ class StuckStage extends Stage {
   hang(server: SimServer, changes: Partial<Notification>): void {
     const { id: leader, zxid, currentEpoch: peerEpoch } = server;
     const own = { state: "LOOKING", leader, zxid, peerEpoch, electionEpoch: 1 } as const;
-    this.#vote = encodeNotification({ ...own, version: 2, configText: "", ...changes });
-    const { port, process } = this.#stuck ??= this.#replaceByPort(server);
+    const stuck = this.#stuck.get(server) ?? this.#replaceByPort(server);
+    stuck.vote = encodeNotification({ ...own, version: 2, configText: "", ...changes });
     // A server that hangs keeps its connections, so the others must not take this one for down.
-    process.take("io", () => {
-      for (const { id, isOn } of this.ensemble.servers) if (isOn) port.send(id, this.#vote);
+    stuck.process.take("io", () => {
+      for (const { id, isOn } of this.ensemble.servers) if (isOn) stuck.port.send(id, stuck.vote);
     });
   }
 
-  #replaceByPort(server: SimServer) {
+  #replaceByPort(server: SimServer): StuckPort {
     const { id: self, host } = server;
     server.kill();
     const { process } = this.ensemble.addForeignMachine();
@@ -62,19 +67,29 @@ class StuckStage extends Stage {
     }, {
       onMessage: (from, bytes) => {
         if (decodeNotification(bytes)?.state !== "LOOKING") return;
-        process.setTimer(answerMs, () => port.send(from, this.#vote));
+        process.setTimer(answerMs, () => port.send(from, stuck.vote));
       },
       onLinkUp() {},
       onLinkDown() {},
     });
     process.take("io", () => void port.listen([{ host: host.name, port: ports.election }]));
-    return { port, process };
+    const stuck: StuckPort = { port, process, vote: new Uint8Array() };
+    this.#stuck.set(server, stuck);
+    return stuck;
+  }
+
+  /** Replaces the election port of {@link hang} by the server again. */
+  revive(server: SimServer): this {
+    const { port, process } = this.#stuck.get(server)!;
+    this.#stuck.delete(server);
+    process.take("io", () => port.close());
+    this.pass(1);
+    server.start();
+    return this;
   }
 
   override settle(): this {
-    const { port, process } = this.#stuck!;
-    process.take("io", () => port.close());
-    this.pass(1);
+    for (const server of this.#stuck.keys()) this.revive(server);
     return super.settle();
   }
 
@@ -82,12 +97,13 @@ class StuckStage extends Stage {
    * The leader's network falls silent during a write, so it steps down with the newest data.
    *
    * @param meanwhile Runs before the leader has noticed.
+   * @param hasWrite False leaves out the write, so that all servers have the same data.
    */
-  depose(meanwhile: () => void): this {
+  depose(meanwhile: () => void, hasWrite = true): this {
     const { leader } = this;
     const { session } = this.client(leader);
-    this.cut(leader);
-    set(session);
+    this.pass(10).cut(leader);
+    if (hasWrite) set(session);
     meanwhile();
     return this.until("the leader to step down", () => leader.state === "LOOKING").heal(leader);
   }
@@ -131,6 +147,33 @@ const followerGivesUpLate: Scenario = {
   },
 };
 
+/** How long a follower of Apache 3.4 tries a port that drops packets, with the default limits. */
+const oldFollowerMs = 54_000;
+
+const followersOfApache34: Scenario = {
+  name: "followers-of-apache-3.4",
+  summary: "Both followers try a blocked port far longer than initLimit. Its server must not win again",
+  run(trace) {
+    // With the newest data, it may win again with the first follower that gives up, until the outage is old.
+    for (const [hasNewestData, outageMs] of [[false, 0], [true, oldFollowerMs]] as const) {
+      const stage = new StuckStage({ trace, tune: firstIsSlow });
+      const { leader, others, ensemble } = stage;
+      stage.depose(() => others.forEach((other) => other.kill()), hasNewestData);
+      ensemble.network.blockPort(leader.host, ports.quorum, "drops");
+      let hasWonAgain = false;
+      stage.ifEver(
+        (server, event) => server === leader && event.kind === "state" && event.state === "LEADING",
+        () => hasWonAgain = true,
+      );
+      stage.pass(outageMs);
+      for (const other of others) stage.hang(other, { state: "FOLLOWING", leader: leader.id });
+      stage.pass(oldFollowerMs);
+      stage.revive(others[0]).pass(3000).expect(!hasWonAgain, "the unreachable server has won again");
+      stage.revive(others[1]).untilServing([leader, ...others], 6000);
+    }
+  },
+};
+
 const stuckCandidate: Scenario = {
   name: "stuck-candidate",
   summary: "The best candidate never leaves its round, and never leads. The others elect without it",
@@ -160,6 +203,7 @@ const stuckInAnOldRound: Scenario = {
 export const stuckVoters: readonly Scenario[] = [
   stuckFollower,
   followerGivesUpLate,
+  followersOfApache34,
   stuckCandidate,
   stuckInAnOldRound,
 ];
