@@ -42,6 +42,8 @@ export interface SyncState {
   readonly learnerZxid: Zxid;
   /** False if the learner must get SNAP instead of TRUNC. */
   readonly canTruncate: boolean;
+  /** The largest txn that the learner reads, in bytes, if the learner has told its limit. */
+  readonly txnBytesMax?: number;
   /** The newest committed zxid. Later txns are not part of the plan. */
   readonly lastCommitted: Zxid;
   readonly committedLog: CommittedLog;
@@ -63,7 +65,7 @@ export interface SyncState {
  *   such a zxid gets no TRUNC, and no TRUNC has such a zxid as its target.
  * - This server's log has a hole wherever this server was once sent a snapshot instead of txns. A learner
  *   that lacks txns from such a hole gets a snapshot.
- * - A learner that lacks more than `bytesMax` gets a snapshot.
+ * - A learner that lacks more than `bytesMax`, or a txn that is too large for it, gets a snapshot.
  */
 export function planSync(state: SyncState, queue: JuteWriter, bytesMax = Infinity): SyncPlan {
   const start = queue.length;
@@ -84,7 +86,7 @@ function planWithoutSnapshot(state: SyncState, queue: JuteWriter, bytesMax: numb
   if (learnerZxid > max && !isNewEpoch && counterOf(max) !== 0) {
     return { how: "TRUNC", zxid: max, queuedUpTo: max };
   }
-  const walk = new Walk(learnerZxid, max, queue, bytesMax);
+  const walk = new Walk(state, max, queue, bytesMax);
   if (learnerZxid >= 0 && learnerZxid === committedLog.base) walk.startAtLearnerZxid(learnerZxid);
   if (walk.last < 0 && learnerZxid < min) walkHistory(state, walk, min);
   if (walk.last >= 0 || (learnerZxid >= min && learnerZxid <= max)) walkCommitted(committedLog, count, walk);
@@ -142,14 +144,16 @@ class Walk {
   /** Zxid of the last entry; -1 before the first. */
   last: Zxid = -1;
   readonly #learnerZxid: Zxid;
+  readonly #txnBytesMax: number;
   readonly #max: Zxid;
   readonly #queue: JuteWriter;
   readonly #lengthMax: number;
   #how: "DIFF" | "TRUNC" | null = null;
   #zxid: Zxid = 0;
 
-  constructor(learnerZxid: Zxid, max: Zxid, queue: JuteWriter, bytesMax: number) {
-    this.#learnerZxid = learnerZxid;
+  constructor(state: SyncState, max: Zxid, queue: JuteWriter, bytesMax: number) {
+    this.#learnerZxid = state.learnerZxid;
+    this.#txnBytesMax = state.txnBytesMax ?? Infinity;
     this.#max = max;
     this.#queue = queue;
     this.#lengthMax = queue.length + bytesMax;
@@ -181,7 +185,7 @@ class Walk {
     }
     writeEntryPacket(this.#queue, PacketType.proposal, zxid, entry.bytes, entry.start, entry.end);
     writePacket(this.#queue, PacketType.commit, zxid, null);
-    if (this.#queue.length > this.#lengthMax) this.needsSnapshot = true;
+    this.needsSnapshot = this.#queue.length > this.#lengthMax || entry.end - entry.start > this.#txnBytesMax;
   }
 
   /** @returns Null if the learner needs a snapshot. */

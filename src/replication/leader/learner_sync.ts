@@ -32,6 +32,8 @@ export function sendMissingHistory(
   const state: SyncState = {
     learnerZxid: progress.zxid,
     canTruncate: !progress.isApache,
+    // An Apache learner tells no limit. If its limit is too low, it cannot read a snapshot either.
+    txnBytesMax: progress.isApache ? undefined : link.peerFieldBytesMax,
     lastCommitted: role?.lastCommitted ?? database.tree.lastProcessedZxid,
     committedLog: database.committedLog,
     openHistory(zxid) {

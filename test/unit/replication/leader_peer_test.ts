@@ -302,6 +302,17 @@ test("an Apache observer that reconnects with a proposal gets DIFF once others h
   expect(observer.received()).toEqual(["DIFF 10.1", "NEWLEADER 10.0"]);
 });
 
+test("an Apache follower that lacks a txn above Apache's default limit still gets DIFF", async () => {
+  const { group, leader } = await ensemble(["jute.maxbuffer=3000000"]);
+  leader.write("/a");
+  leader.write("/large", new Uint8Array(2_200_000));
+  await group.settle();
+  const learner = await new RawLearner(group).connect();
+  await learner.introduce(3);
+  await learner.acceptEpoch("10.1");
+  expect(leader.trace.findLast(({ kind }) => kind === "sync")).toMatchObject({ how: "DIFF", peer: 3 });
+});
+
 test("an Apache follower with txns that a new leader lacks gets a snapshot with a zxid above them", async () => {
   const { group, leader, follower } = await ensemble();
   for (const server of [leader, follower]) server.leave();
