@@ -146,7 +146,8 @@ export class Election {
     this.#unfinishedWith = undefined;
     this.#initial = own;
     this.#observes = this.#membership.selfObserves;
-    this.#neededFromMs = nowMs + timeouts.election.neededAfterMs;
+    this.#neededFromMs = nowMs +
+      (this.#observes ? this.#times.observerWaitMs : timeouts.election.neededAfterMs);
     if (own.isCandidate && last?.zxid === own.zxid && last.peerEpoch === own.peerEpoch) {
       // Within a round a server never returns to a worse vote.
       this.#startVoting(this.#elected!.vote, nowMs);

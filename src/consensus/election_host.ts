@@ -55,6 +55,8 @@ export interface ElectionTimes {
   /** Interval at which an undecided server repeats its vote. It doubles from the minimum to the maximum. */
   readonly notificationMsMin: number;
   readonly notificationMsMax: number;
+  /** An observer takes part in the election after this time without a leader; Infinity for never. */
+  readonly observerWaitMs: number;
 }
 
 /** The vote with which a server starts an election. It describes the server's own data. */

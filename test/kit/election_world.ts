@@ -102,7 +102,13 @@ export class ElectionWorld {
         weightOf: () => 1,
         configText: "version=0",
       },
-      { notificationMsMin: 200, notificationMsMax: 60_000, startWaitMs: 0, initLimitMs: 20_000 },
+      {
+        notificationMsMin: 200,
+        notificationMsMax: 60_000,
+        startWaitMs: 0,
+        observerWaitMs: 1000,
+        initLimitMs: 20_000,
+      },
       {
         self: () =>
           selfOf(server.disk, server.highestZxidSeen > 0 ? { hadAtLeast: server.highestZxidSeen } : {}),

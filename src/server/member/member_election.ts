@@ -83,9 +83,12 @@ export class MemberElection {
     this.#members = members;
     this.#host = host;
     const startWaitMs = Math.min(timeouts.election.startWaitMs, 2 * ensemble.tickMs);
+    // To vote, an observer without a log needs a snapshot. Only a reconfiguration can give it a vote.
+    const staysOut = !ensemble.observerSync && !members.isChangeable;
+    const observerWaitMs = staysOut ? Infinity : timeouts.election.neededAfterMs;
     this.#voter = new Voter(
       members.toElectionMembership(),
-      { ...ensemble, startWaitMs, initLimitMs: ensemble.initLimitTicks * ensemble.tickMs },
+      { ...ensemble, startWaitMs, observerWaitMs, initLimitMs: ensemble.initLimitTicks * ensemble.tickMs },
       this.#makeVoterHost(),
     );
     this.port = new ElectionPort(portHost, {

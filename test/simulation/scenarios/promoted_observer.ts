@@ -80,6 +80,35 @@ const observerWithoutLogHelps: Scenario = {
   },
 };
 
+const observerWithoutLogStaysOut: Scenario = {
+  name: "observer-without-log-stays-out",
+  summary: "Without reconfig, an observer without a log stays out of a long election, and keeps its data",
+  run(trace) {
+    const stage = new ObservedStage({ trace, faults: noFaults });
+    const { observer, voters } = stage;
+    let hasSnapshot = false;
+    stage.ifEver(event(observer, "receive", "SNAP"), () => hasSnapshot = true);
+    for (const voter of voters) voter.kill();
+    stage.pass(10_000).settle().expect(!hasSnapshot, "server 4 has fetched all data again");
+  },
+};
+
+const leaderDiesAtAProposedPromotion: Scenario = {
+  name: "leader-dies-at-a-proposed-promotion",
+  summary: "The leader dies while a promotion is only proposed. The observer never saw it, and must vote",
+  run(trace) {
+    const stage = new ObservedStage({ trace });
+    const { observer, leader, voters } = stage;
+    const followers = voters.filter((voter) => voter !== leader);
+    for (const { host } of followers) stage.ensemble.network.cut(host, leader.host);
+    stage.promote().pass(50);
+    leader.kill();
+    stage.until("the election", () => [observer, ...followers].every(({ isServing }) => !isServing));
+    stage.until("a leader", () => [observer, ...followers].every(({ isServing }) => isServing));
+    stage.expect(observer.state === "FOLLOWING", `server 4 is ${observer.state}`).expectDurableWrite();
+  },
+};
+
 const leaderDiesAtAPromotion: Scenario = {
   name: "leader-dies-at-a-promotion",
   summary: "The leader dies during a promotion. The former observer wins only if it has the snapshot",
@@ -144,6 +173,8 @@ const promotedObserverMustLead: Scenario = {
 export const promotedObservers: readonly Scenario[] = [
   promotedObserver,
   observerWithoutLogHelps,
+  observerWithoutLogStaysOut,
+  leaderDiesAtAProposedPromotion,
   leaderDiesAtAPromotion,
   promotedObserverMustLead,
 ];

@@ -81,6 +81,7 @@ export class ElectionScript {
             notificationMsMin: 200,
             notificationMsMax: options.number("notificationMsMax", 60_000),
             startWaitMs: options.number("startWait", 0),
+            observerWaitMs: 1000,
             initLimitMs: 20_000,
           },
           {
