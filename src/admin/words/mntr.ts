@@ -168,9 +168,9 @@ function formatLines(fields: readonly Field[]): string {
   return fields.map(([name, value]) => `zk_${name}\t${markMntrValue(formatValue(value))}\n`).join("");
 }
 
-/** @returns The value on one line. Other blanks stay as they are, since they may belong to a path. */
+/** @returns The value on one line, without control characters. Other blanks may belong to a path. */
 function formatValue(value: Field[1]): string {
-  return typeof value === "number" ? String(Math.round(value)) : value.replace(/[\t\n\r]\s*/g, " ");
+  return typeof value === "number" ? String(Math.round(value)) : value.replace(/\p{Cc}\s*/gu, " ");
 }
 
 /**

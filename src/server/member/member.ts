@@ -521,7 +521,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   override onFollowingEnded(reason: string, cause?: LeaveCause): void {
-    this.#waiting.onFollowingEnded(this.leaderId, cause);
+    this.#waiting.onFollowingEnded(this.leaderId, reason, cause);
     super.onFollowingEnded(reason, cause);
   }
 

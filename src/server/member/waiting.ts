@@ -18,9 +18,10 @@ import type { ServerCore } from "../server_core.ts";
 /** Maximum number of log lines about one wait. */
 const reportedMax = 16;
 
-interface RefusedLeader {
+interface FailedJoin {
   readonly leader: ServerId;
-  readonly cause: "other history" | "refused truncation";
+  readonly reason: string;
+  readonly cause: LeaveCause | undefined;
 }
 
 /**
@@ -37,8 +38,8 @@ export class Waiting {
   readonly #unreached: () => EnsembleMember | undefined;
   /** Why this server needs the data of a leader; null if its own is good. */
   #damage: string | null = null;
-  /** The last leader, if this server refused its data. An Apache leader's votes do not reveal the cause. */
-  #refused: RefusedLeader | null = null;
+  /** The last attempt to join a leader, if it failed and no other leader was elected since. */
+  #failedJoin: FailedJoin | null = null;
   /** When the current wait began; Infinity while this server serves. */
   #sinceMs = Infinity;
   /** When the present leader was elected; Infinity while there is none. */
@@ -91,8 +92,10 @@ export class Waiting {
     }
     // An earlier refusal is outdated once the sync has run for a while: a refusal comes at its start.
     const isSyncing = clock.monotonicMs() - this.#electedMs >= timeouts.report.waitingMs;
-    if (cause === "election" && this.#refused !== null && !isSyncing) {
-      return { ...common, ...this.#explainRefusal(this.#refused) };
+    const failed = cause === "election" ? this.#failedJoin : null;
+    // An Apache leader's votes do not reveal these causes.
+    if (!isSyncing && (failed?.cause === "other history" || failed?.cause === "refused truncation")) {
+      return { ...common, ...this.#explainRefusal(failed.leader, failed.cause) };
     }
     const { status: sickness } = this.#core.sickness;
     if (cause === "election" && sickness?.cause === "disk") {
@@ -103,17 +106,23 @@ export class Waiting {
         next: getSicknessRemedy(sickness),
       };
     }
+    const isReceiving = isSyncing && this.#unreached() === undefined;
     return {
       ...common,
       cause,
-      reason: reasons[cause](formatServers(about)),
+      reason: failed === null || isReceiving
+        ? reasons[cause](formatServers(about))
+        : `its last attempt to join server ${failed.leader} failed: ${failed.reason}`,
       next: cause === "missing servers"
         ? this.#adviseOnMissingServers(about, ifLost)
         : (cause === "election" && this.#loginAdvice) || this.#formatStep(next),
     };
   }
 
-  #explainRefusal({ leader, cause }: RefusedLeader): Pick<WaitingStatus, "cause" | "reason" | "next"> {
+  #explainRefusal(
+    leader: ServerId,
+    cause: "other history" | "refused truncation",
+  ): Pick<WaitingStatus, "cause" | "reason" | "next"> {
     const server = formatServers([leader]);
     const moveAway = this.#formatStep({ action: "move away", servers: [this.#core.config.serverId!] });
     if (cause === "other history") return { cause, reason: reasons[cause](server), next: moveAway };
@@ -168,12 +177,12 @@ export class Waiting {
     this.#damage = this.#core.database.damage?.problems[0] ?? this.#damage;
   }
 
-  onFollowingEnded(leader: ServerId, cause: LeaveCause | undefined): void {
-    this.#refused = cause === "other history" || cause === "refused truncation" ? { leader, cause } : null;
+  onFollowingEnded(leader: ServerId, reason: string, cause: LeaveCause | undefined): void {
+    if (this.#sinceMs < Infinity) this.#failedJoin = { leader, reason, cause };
   }
 
   onElected(leader: ServerId): void {
-    if (leader !== this.#refused?.leader) this.#refused = null;
+    if (leader !== this.#failedJoin?.leader) this.#failedJoin = null;
     this.#electedMs = this.#core.world.clock.monotonicMs();
   }
 
@@ -197,7 +206,7 @@ export class Waiting {
     const { clock, logger } = this.#core.world;
     this.#reported.clear();
     this.#probes.forget();
-    this.#refused = null;
+    this.#failedJoin = null;
     this.#sinceMs = Infinity;
     const reason = this.#damage;
     this.#damage = null;

@@ -60,6 +60,7 @@ import { handOvers } from "./hand_overs.ts";
 import { joinerAhead, joinersMayHaveCommitted } from "./joiners_ahead.ts";
 import { joinersNeeded } from "./joiners_needed.ts";
 import { observerHelps } from "./observer_helps.ts";
+import { failedJoins } from "./failed_joins.ts";
 import { onlyMemberServes } from "./only_member_serves.ts";
 import { promotedObservers } from "./promoted_observer.ts";
 import { powerFailsDuringChanges } from "./power_fails_during_changes.ts";
@@ -162,6 +163,7 @@ export const scenarios: readonly Scenario[] = [
   membersInTheData,
   observerHelps,
   onlyMemberServes,
+  ...failedJoins,
   ...promotedObservers,
   powerFailsDuringChanges,
   newerThanItsLeader,

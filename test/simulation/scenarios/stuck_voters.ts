@@ -12,6 +12,7 @@ import {
 import { ElectionPort } from "../../../src/replication/election/election_port.ts";
 import { machineOf, type SimServer } from "../machine/sim_server.ts";
 import type { SimProcess } from "../machine/sim_process.ts";
+import { waitingOf } from "../operator/machines.ts";
 import { ports } from "../sim_config.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage, type StageOptions } from "./stage.ts";
@@ -78,12 +79,17 @@ class StuckStage extends Stage {
     return stuck;
   }
 
-  /** Replaces the election port of {@link hang} by the server again. */
-  revive(server: SimServer): this {
+  /** Ends the election port of {@link hang}. */
+  stopPort(server: SimServer): this {
     const { port, process } = this.#stuck.get(server)!;
     this.#stuck.delete(server);
     process.take("io", () => port.close());
-    this.pass(1);
+    return this.pass(1);
+  }
+
+  /** Replaces the election port of {@link hang} by the server again. */
+  revive(server: SimServer): this {
+    this.stopPort(server);
     server.start();
     return this;
   }
@@ -174,6 +180,28 @@ const followersOfApache34: Scenario = {
   },
 };
 
+const stuckLeaderIsNamed: Scenario = {
+  name: "stuck-leader-is-named",
+  summary: "Followers send each other back to a stuck leader. They name it, and elect once it is stopped",
+  run(trace) {
+    const stage = new StuckStage({ trace });
+    const { leader, others } = stage;
+    others[0].kill();
+    stage.ensemble.network.blockPort(leader.host, ports.quorum, "drops");
+    stage.hang(leader, { state: "LEADING" });
+    stage.pass(4000);
+    others[0].start();
+    stage.pass(initLimitMs);
+    for (let seconds = 0; seconds < 30; seconds++) {
+      stage.pass(1000);
+      for (const { reason } of others.map((other) => waitingOf(other)!)) {
+        stage.expect(reason.startsWith(`its last attempt to join server ${leader.id} failed: `), reason);
+      }
+    }
+    stage.stopPort(leader).untilServing(others, 11_000);
+  },
+};
+
 const stuckCandidate: Scenario = {
   name: "stuck-candidate",
   summary: "The best candidate never leaves its round, and never leads. The others elect without it",
@@ -204,6 +232,7 @@ export const stuckVoters: readonly Scenario[] = [
   stuckFollower,
   followerGivesUpLate,
   followersOfApache34,
+  stuckLeaderIsNamed,
   stuckCandidate,
   stuckInAnOldRound,
 ];

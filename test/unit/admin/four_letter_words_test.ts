@@ -85,7 +85,7 @@ describe("while nothing is served", () => {
   test("mntr tells the newest txn of a member, and why it waits for data, below Apache's line", () => {
     const waiting = {
       cause: "missing servers",
-      reason: "why",
+      reason: "why\x1b[2J\x9b\0not",
       has: "some",
       next: "start",
       damage: "a log\nis damaged",
@@ -95,7 +95,8 @@ describe("while nothing is served", () => {
     const view = statusOf({ serving: false, lastZxid: 0x10000001a, ensemble });
     expect(ask("mntr", view)).toBe(
       "This ZooKeeper instance is not currently serving requests\nzk_last_zxid\t0x10000001a\n" +
-        "zk_waiting_cause\tmissing servers\nzk_waiting_reason\twhy\nzk_waiting_has\tsome\nzk_waiting_next\tstart\n" +
+        "zk_waiting_cause\tmissing servers\nzk_waiting_reason\twhy [2J  not\n" +
+        "zk_waiting_has\tsome\nzk_waiting_next\tstart\n" +
         "zk_healing_reason\ta log is damaged\nzk_healing_awaits_servers\t1,3\n",
     );
     expect(ask("srvr", view)).toBe("This ZooKeeper instance is not currently serving requests\n");
