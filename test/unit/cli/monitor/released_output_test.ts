@@ -1,5 +1,10 @@
-/** Pins `--json` and the exit codes of `status`, `doctor` and `health`, which scripts rely on. */
+/**
+ * Pins `--json` and the exit codes of `status`, `doctor` and `health`, which scripts rely on. No run writes
+ * `released_output.txt`: edit it by hand, and rename or remove no field.
+ */
 import { expect, spyOn, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import * as output from "../../../../cli/lib/kit/output.ts";
 import { runDoctor } from "../../../../cli/monitor/doctor/run.ts";
 import { runHealth } from "../../../../cli/monitor/health/run.ts";
@@ -37,6 +42,18 @@ const servers: Record<string, Record<string, string>> = {
   "not ZooKeeper": { srvr: "HTTP/1.1 400 Bad Request\n" },
 };
 
+/** The lines that the commands print for each server. */
+const pinned = new Map(
+  readFileSync(join(import.meta.dir, "released_output.txt"), "utf8").split(/^# /m).slice(1).map((section) => {
+    const [name, ...lines] = section.trimEnd().split("\n");
+    return [name, lines];
+  }),
+);
+
+test("each pinned output has its server", () => {
+  expect([...pinned.keys()]).toEqual(Object.keys(servers));
+});
+
 test.each(Object.keys(servers))("the output for a server: %s", async (name) => {
   using listener = Bun.listen({
     hostname: "127.0.0.1",
@@ -62,5 +79,5 @@ test.each(Object.keys(servers))("the output for a server: %s", async (name) => {
   } finally {
     for (const spy of spies) spy.mockRestore();
   }
-  expect(lines.join("\n")).toMatchSnapshot();
+  expect(lines).toEqual(pinned.get(name)!);
 });
