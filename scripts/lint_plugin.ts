@@ -3,6 +3,7 @@
  * - Inside src/ only io/ and the layers above it touch the clock, randomness, timers and the runtime.
  * - The product reads no file by `Bun.file()`.
  * - Tests use test/kit/failure.ts, not `expect().rejects` or `.resolves`.
+ * - No test has `.only`, or a snapshot that Bun writes by itself.
  * - Tests leave processes, temporary directories, proxies and waits to test/kit/.
  * - No test has a short time limit of its own: test/kit/preload.ts sets the limits.
  * - No path is cut out of a file URL.
@@ -96,6 +97,21 @@ const plugin = {
           "MemberExpression[object.callee.name='expect'][property.name=/^(rejects|resolves)$/]": (
             node: Node,
           ) => context.report({ node, message }),
+        };
+      },
+    },
+    "no-silent-pass": {
+      create(context: Context) {
+        if (!mentions(context, /\.(only|to\w+Snapshot)\b/)) return {};
+        return {
+          "MemberExpression[property.name='only']"(node: Node) {
+            if (!/^(?:test|slowTest|it|describe)\b/.test(context.sourceCode.text.slice(...node.range))) {
+              return;
+            }
+            context.report({ node, message: "the other tests of this file do not run: delete .only" });
+          },
+          "MemberExpression[property.name=/^to(Match|ThrowErrorMatching)(Inline)?Snapshot$/]": (node: Node) =>
+            context.report({ node, message: "Bun writes a missing snapshot, and passes: use toEqual" }),
         };
       },
     },

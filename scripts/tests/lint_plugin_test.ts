@@ -156,3 +156,17 @@ slowTest("the linter finds a block that the formatter has mangled", async () => 
   const lines = ["if (a) f();", "else {g(", "  b,", ");}", "if (a) f();", "else {", "  g(b);", "}"];
   expect(await findings("no-mangled-block", lines, ["cli"])).toEqual(["cli:2"]);
 });
+
+slowTest("the linter finds .only, and snapshots that Bun writes by itself", async () => {
+  const forbidden = [
+    'test.only("a", () => {});',
+    'describe.only.each([1])("a", () => {});',
+    'test.skipIf(a).only("a", () => {});',
+    'slowTest.only("a", () => {});',
+    "expect(a).toMatchSnapshot();",
+    "expect(a).toThrowErrorMatchingInlineSnapshot();",
+  ];
+  const harmless = ["f(values.only);", 'test("a", () => f(options.only));', "tree.toSnapshot();"];
+  expect(await findings("no-silent-pass", [...forbidden, ...harmless], ["test"], "a_test.ts"))
+    .toEqual(forbidden.map((_, index) => `test:${index + 1}`));
+});
