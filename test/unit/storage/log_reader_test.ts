@@ -92,36 +92,26 @@ describe("every prefix of a log", () => {
 });
 
 describe("damage", () => {
-  test("to any bit of any entry is refused with file and offset, or ends the file where it looks like a torn write", () => {
-    const whole = logFile([1, 2, 3]);
-    const starts = [16, 16 + lengthOf(1), 16 + lengthOf(1) + lengthOf(2)];
-    for (let at = 16; at < whole.length; at++) {
-      const damaged = whole.slice();
-      damaged[at] ^= 0x10;
-      const index = starts.findLastIndex((start) => start <= at);
-      const start = starts[index];
-      const inEntry = at - start;
-      const disk = diskWith({ "log.1": damaged });
-      const isLength = inEntry >= 8 && inEntry < 12;
-      const isEnd = at === start + lengthOf(index + 1) - 1;
-      if (isLength || isEnd) {
-        // The end byte is then not where it should be: nothing behind may be handed out.
-        let zxids: number[] = [];
-        try {
-          zxids = readZxids(disk);
-        } catch (error) {
-          expect(error).toBeInstanceOf(CorruptLogError);
-          continue;
+  test.each([0, 50])(
+    "to any bit of any entry is refused with file and offset, before %d zeros",
+    (padding) => {
+      const whole = logFile([1, 2, 3], padding);
+      const starts = [16, 16 + lengthOf(1), 16 + lengthOf(1) + lengthOf(2)];
+      for (let at = 16; at < whole.length - padding; at++) {
+        const index = starts.findLastIndex((start) => start <= at);
+        const start = starts[index];
+        const isFraming = (at >= start + 8 && at < start + 12) || at === start + lengthOf(index + 1) - 1;
+        for (let bit = 0; bit < 8; bit++) {
+          const damaged = whole.slice();
+          damaged[at] ^= 1 << bit;
+          const error = refusal(diskWith({ "log.1": damaged }));
+          expect(error).toMatchObject({ file: `${dirs.logs}/log.1`, offset: start });
+          expect(error.message).toContain(`${dirs.logs}/log.1 at byte ${start}`);
+          if (!isFraming) expect(error.message).toContain("checksum");
         }
-        expect(zxids).toEqual([1, 2, 3].slice(0, index));
-      } else {
-        const error = refusal(disk);
-        expect(error).toMatchObject({ file: `${dirs.logs}/log.1`, offset: start });
-        expect(error.message).toContain(`${dirs.logs}/log.1 at byte ${start}`);
-        expect(error.message).toContain("checksum");
       }
-    }
-  });
+    },
+  );
 
   test("to the end byte of the last entry is refused, unless it is 0 and so may never have been written", () => {
     const bytes = logFile([1, 2], 50);
