@@ -28,7 +28,7 @@ const call = new RegExp(
   "g",
 );
 /** Words that follow `zoon` in texts that are no calls. */
-const prose = new Set(["failed", "instead", "offers", "or", "subtree"]);
+const prose = new Set(["failed", "instead", "offers", "or", "subtree", "to"]);
 /** A flag without its command: "add --force" in a message, or at the start of code in the manual. */
 const loneFlag =
   /(?<=\b(?:add|and|by|give|needs|or|pass|set|use|with|without) |`)--[a-z][a-z\d-]*[a-z\d]\b(?!-)/gi;
@@ -54,7 +54,10 @@ function checkCall(words: readonly string[]): string | undefined {
   if (words[0] === "help") return checkHelp(words.slice(1));
   let command = program;
   let shellCommand: ShellCommand | null = null;
-  for (const [at, word] of words.entries()) {
+  /** The operands of `command`, or of `shellCommand`, so far. */
+  let operands = 0;
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at];
     if (word === "--" || word === "&&" || prose.has(word)) break;
     const flag = /^--?[a-z][\w-]*/i.exec(word)?.[0];
     if (flag !== undefined) {
@@ -63,17 +66,26 @@ function checkCall(words: readonly string[]): string | undefined {
         listFlags(command).includes(name) || (shellCommand !== null && findFlag(shellCommand, name) !== null)
       );
       if (!isKnown) return `no flag ${flag}`;
+      if (command.options.some(({ short, long, required }) => required && [short, long].includes(word))) at++;
       continue;
     }
+    // "2h ago" is one operand.
+    if (shellCommand !== null || word === "ago") continue;
     const child = command.commands.find((each) => each.name() === word);
-    if (["shell", "at"].includes(command.name())) shellCommand ??= findCommand(commandTable, word);
-    if (child !== undefined) command = child;
-    else if (shellCommand === null && (at === 0 || words[at - 1] === command.name())) {
-      const needsCommand = command.name() === "shell" ||
-        (command.commands.length > 0 && command.registeredArguments.length === 0);
-      // Any other word is a placeholder, which may stand for any command.
-      if (needsCommand) return /^[a-z][a-zA-Z-]*$/.test(word) ? `no command ${word}` : undefined;
+    if (child !== undefined) {
+      [command, operands] = [child, 0];
+      continue;
     }
+    const isShellCommand = command.registeredArguments[operands]?.name() === "command" &&
+      ["shell", "at"].includes(command.name());
+    if (isShellCommand) shellCommand = findCommand(commandTable, word);
+    const needsCommand = isShellCommand
+      ? shellCommand === null
+      : command.commands.length > 0 && operands === 0;
+    if (needsCommand && /^[a-z][a-zA-Z-]*$/.test(word)) return `no command ${word}`;
+    // Any other word is an operand, or a placeholder that may stand for any command.
+    if (needsCommand && (isShellCommand || command.registeredArguments.length === 0)) break;
+    operands++;
   }
   return undefined;
 }
@@ -132,8 +144,10 @@ test("advice names only commands, flags and parts of the manual that exist", () 
   const patterns = [
     "{src,cli}/**/*.{ts,tsx,sh}",
     "packaging/{monitoring,systemd,container,kubernetes,kubernetes-tls}/*",
-    "docs/**/*.md",
-    "README.md",
+    "packaging/debian/{zoo.cfg,postinst}",
+    "conf/*",
+    "{docs,examples}/**/*.md",
+    "{README,SECURITY}.md",
   ];
   const files = patterns.flatMap((pattern) => [...new Bun.Glob(pattern).scanSync(root)]);
   expect(files).toContain(join("packaging", "monitoring", "alerts.yml"));
@@ -149,6 +163,10 @@ test.each([
   ["see zoon guide damage", "no command guide"],
   ["Run `zoon backup fix DIR`", "no command fix"],
   ["zoon shell remove /a", "no command remove"],
+  ["zoon shell -s HOST exprot /a", "no command exprot"],
+  ["zoon at 2h ago gte /a", "no command gte"],
+  ["zoon ensemble hael 1", "no command hael"],
+  ["zoon ensemble --data-dir dir hael 1", "no command hael"],
   ["zoon diff A B --all-fields", "no flag --all-fields"],
   ["zoon backup save DIR --move-old", "no flag --move-old"],
   ["zoon shell -s HOST get /a -X", "no flag -X"],

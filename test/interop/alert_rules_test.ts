@@ -1,5 +1,5 @@
 /** The alerts that we ship, as Prometheus' own tool evaluates them. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { root } from "../../packaging/repository.ts";
@@ -166,6 +166,14 @@ function seriesOf(ensembles: Record<string, Metrics[]>, target = 'job="zookeeper
   );
 }
 
+const rulesFile = join(root, "packaging/monitoring/alerts.yml");
+
+test("each alert has a case in which it fires", () => {
+  const shipped = readFileSync(rulesFile, "utf8").match(/(?<=\balert: +)\S+/g);
+  const fired = Object.values(cases).flatMap(([, alerts]) => alerts);
+  expect(new Set(fired.map((alert) => `ZooKeeper${alert.split(" ")[0]}`))).toEqual(new Set(shipped));
+});
+
 test("each alert fires when it should, and at no other time", () => {
   const tests = Object.entries(cases).map(([name, [ensembles, alerts, target]]) => ({
     name,
@@ -182,7 +190,7 @@ test("each alert fires when it should, and at no other time", () => {
     }],
   }));
   const file = makeTempPath("test.yml");
-  writeFileSync(file, JSON.stringify({ rule_files: [join(root, "packaging/monitoring/alerts.yml")], tests }));
+  writeFileSync(file, JSON.stringify({ rule_files: [rulesFile], tests }));
   const promtool = join(dirname(ensurePrometheus()), "promtool");
   const { code, out, err } = runProcessSync([promtool, "test", "rules", file]);
   expect({ code, output: out + err }).toEqual({ code: 0, output: expect.stringContaining("SUCCESS") });

@@ -6,6 +6,7 @@ import {
   type RestoreCommandHost,
   RestoreError,
 } from "../../../../src/admin/http/restore_command.ts";
+import { adminCommands } from "../../../../src/admin/commands.ts";
 import { FourLetterSettings } from "../../../../src/admin/four_letter_words.ts";
 import {
   type AdminReply,
@@ -194,8 +195,10 @@ describe("/commands", () => {
   });
 
   test("the list links to each command", () => {
-    expect(ask({ path: "/commands" }).body).toStartWith(
-      `<a href="/commands/configuration">configuration</a>\n<br/>\n`,
+    const names = adminCommands.flatMap((command) => "name" in command ? command.name : []);
+    expect(names).toContain("configuration");
+    expect(ask({ path: "/commands" }).body).toBe(
+      names.map((name) => `<a href="/commands/${name}">${name}</a>\n<br/>\n`).join(""),
     );
     expect(ask({ path: "/commands/" })).toEqual(ask({ path: "/commands" }));
     expect(ask({ path: "/elsewhere" }).status).toBe(404);

@@ -219,9 +219,7 @@ describe("doubtful values", () => {
       "export /a -",
       "sleep 300",
     ];
-    const examples = commandTable.flatMap(({ name, examples }) =>
-      examples.filter((each) => each.startsWith(`${name} /`))
-    );
+    const examples = commandTable.flatMap(({ examples }) => examples);
     expect([...lines, ...examples].flatMap(warningsOf)).toEqual([]);
   });
 });

@@ -21,6 +21,23 @@ const commands = () => [
   defineCompletionCommand(),
 ];
 
+/** @returns The help of each command that is not hidden, by the words that call the command. */
+async function readAllHelp(): Promise<Map<string, string>> {
+  const texts = new Map<string, string>();
+  const read = (command: CommandUnknownOpts, call: string) => {
+    let help = "";
+    command.configureOutput({ writeOut: (text) => help += text }).outputHelp();
+    texts.set(call, help);
+    const visible = command.createHelp().visibleCommands(command);
+    for (const child of command.commands) if (visible.includes(child)) read(child, `${call} ${child.name()}`);
+  };
+  const { groups } = await loadCommands("--help");
+  buildProgram(groups, []);
+  for (const command of Object.values(groups).flat()) read(command, command.name());
+  expect([...texts.keys()]).toContain("ensemble kill");
+  return texts;
+}
+
 describe("zoon", () => {
   test("--version prints one line that begins with name and version", async () => {
     const { out, exitCode } = await run(commands(), ["--version"]);
@@ -30,22 +47,16 @@ describe("zoon", () => {
   });
 
   test("-h lists every command and ends with an example", async () => {
-    const { out, exitCode } = await run(commands(), ["-h"]);
-    for (const command of commands()) expect(out).toContain(command.name());
+    const all = Object.values((await loadCommands("--help")).groups).flat();
+    const { out, exitCode } = await run(all, ["-h"]);
+    for (const command of all) expect(out).toContain(`\n  ${command.name()} `);
     expect(out).toMatch(/Examples:\n {2}\$ zoon /);
     expect(exitCode).toBe(0);
   });
 
   test("-h of each command, and of each of its own commands, has an example", async () => {
-    const all = commands().flatMap((command) => [
-      [command.name()],
-      ...command.commands.map((child) => [command.name(), child.name()]),
-    ]);
-    expect(all).toContainEqual(["ensemble", "kill"]);
-    for (const words of all) {
-      const { out, exitCode } = await run(commands(), [...words, "-h"]);
-      expect(out).toMatch(new RegExp(`Examples?:\\n {2}\\$ .*zoon ${words.join(" ")}`));
-      expect(exitCode).toBe(0);
+    for (const [name, help] of await readAllHelp()) {
+      expect(help).toMatch(new RegExp(`Examples?:\\n(?:.+\\n)*? {2}\\$ .*zoon ${name}`));
     }
   });
 
@@ -102,12 +113,9 @@ describe("zoon", () => {
   });
 
   test("-h tells defaults in words", async () => {
-    for (const name of ["bench", "shell", "status"]) {
-      const { out } = await run([...commands(), defineBenchCommand()], [name, "-h"]);
-      expect(out).toMatch(/\(default:\s/);
-      expect(out).not.toMatch(/default:\s+[{[]/);
-      expect(out).not.toContain("unless told");
-    }
+    const texts = await readAllHelp();
+    for (const name of ["bench", "shell", "status"]) expect(texts.get(name)).toMatch(/\(default:\s/);
+    for (const help of texts.values()) expect(help).not.toMatch(/default:\s+[{[]|unless told/);
   });
 
   test("suggests the nearest command for an unknown one", async () => {
