@@ -1,5 +1,6 @@
 import { type DiskError, type DiskReader, isDiskDamage } from "../../base/disk.ts";
 import { JuteError } from "../../jute/reader.ts";
+import { counterOf } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { TreeSnapshotLoader, type ZnodeChoice } from "../../tree/tree_snapshot.ts";
 import { FileSource } from "../byte_source.ts";
@@ -49,9 +50,10 @@ export function loadSnapshot(
   store.setExpectedCount(0);
   const end = input.readTrailer();
   tree.lastProcessedZxid = snapshot.zxid;
-  if (end.digest !== null && tree.digestEnabled) {
-    tree.digestAudit.expectSnapshotDigest(end.digest, snapshot.zxid);
-  }
+  // Without a digest, the last zxid tells when the tree is complete. Counter 0 names no txn to wait for.
+  const zxid = end.lastZxid !== null && counterOf(end.lastZxid) > 0 ? end.lastZxid : 0;
+  const digest = end.digest ?? { zxid, version: 0, digest: 0n };
+  if (tree.digestEnabled) tree.digestAudit.expectSnapshotDigest(digest, snapshot.zxid);
   return end;
 }
 

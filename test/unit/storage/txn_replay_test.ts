@@ -1,11 +1,12 @@
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { loadPast } from "../../../cli/lib/server_files/look_back/past.ts";
 import { judgeCharset } from "../../../cli/monitor/upgrade_check/charset.ts";
 import { statPersistedBytes } from "../../../src/protocol/stat.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { MissingTxnsError } from "../../../src/storage/errors.ts";
+import { snapshotName } from "../../../src/storage/file_names.ts";
 import { logHeader, zxidBeforeOffset } from "../../../src/storage/log/txn_log_format.ts";
-import { checkBackup } from "../../../src/storage/snapshots/backup.ts";
+import { checkBackup, recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { znodeDigest } from "../../../src/tree/digest.ts";
 import { flipDigest } from "../../kit/bad_memory.ts";
@@ -141,4 +142,65 @@ test("a start with digest.enabled=false counts no mismatch in files with digests
   const tree = makeTree({ digestEnabled: false });
   recoverFrom(writeFiles("log /a snapshot /b"), { tree });
   expect([tree.lastProcessedZxid, tree.digestMismatches]).toEqual([makeZxid(1, 2), 0]);
+});
+
+describe("a snapshot without a digest, and with parts of later txns", () => {
+  /**
+   * Writes a log of 200 txns with digests, and a snapshot that began at the 100th and has the first 150.
+   *
+   * @param wrongFrom The counter from which the digests in the txns are wrong.
+   */
+  function load(wrongFrom = Infinity): DataTree {
+    const disk = new MemoryDisk();
+    const directory = dirs.snapshots;
+    disk.makeDirectory(directory);
+    const [leader, tree] = [makeTree(), makeTree({ digestEnabled: false })];
+    const log = Array.from({ length: 200 }, (_, at) => {
+      const [txn, zxid] = [create(`/n${at}`, { parentCVersion: at + 1 }), at + 1];
+      const entry = entryOf(txn, { zxid });
+      for (const each of zxid <= 150 ? [leader, tree] : [leader]) {
+        each.apply(entry, 0, entry.length, null, null);
+      }
+      return record(entryOf(txn, { zxid }, zxid < wrongFrom ? leader.digest : 7n));
+    });
+    disk.put(`${dirs.logs}/log.1`, join(logHeader, ...log));
+    writeSnapshotNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+    disk.rename(`${directory}/${snapshotName(150)}`, `${directory}/${snapshotName(100)}`);
+    return recoverFrom(disk).tree;
+  }
+
+  test("causes no mismatch, and no digest of its incomplete tree is listed", () => {
+    const { mismatches, agreedZxid, history } = load().digestAudit;
+    expect([mismatches, agreedZxid, history]).toEqual([0, 200, []]);
+  });
+
+  test.each([1, 150, 200])("does not hide digests that are wrong from txn %i on", (wrongFrom) => {
+    expect(load(wrongFrom).digestAudit.contradiction).toEqual({ zxid: 200, expected: 7n });
+  });
+});
+
+describe("a snapshot without a digest", () => {
+  /** Writes the files of `steps`, and a snapshot of /a that has this last zxid. */
+  function load(steps: string, lastZxid: number): DataTree {
+    const [disk, directory] = [writeFiles(steps), dirs.snapshots];
+    const tree = recoverFrom(disk, { tree: makeTree({ digestEnabled: false }) }).tree;
+    const name = snapshotName(tree.lastProcessedZxid);
+    tree.lastProcessedZxid = lastZxid;
+    writeSnapshotNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+    if (name !== snapshotName(lastZxid)) {
+      disk.rename(`${directory}/${snapshotName(lastZxid)}`, `${directory}/${name}`);
+    }
+    return recoverFrom(disk).tree;
+  }
+
+  test("is compared with its last txn, if it has no later ones", () => {
+    const mismatches = ["log /a", "log wrong /a"].map((steps) =>
+      load(steps, makeZxid(1, 1)).digestMismatches
+    );
+    expect(mismatches).toEqual([0, 1]);
+  });
+
+  test("can be saved as a backup if it was finished after an election, whose zxid names no txn", () => {
+    expect(recordTreeDigest(load("log /a", makeZxid(2, 0)))).toBe(true);
+  });
 });
