@@ -57,7 +57,7 @@ export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions & ReceivedSnapshotOptions;
   readonly #purges: DiskQueue;
   #isPurgeWanted = false;
-  /** Why the last snapshot could not be written; null if it was written. */
+  /** Why the last snapshot could not be written; null if it was written, or was that of a start. */
   error: DiskError | null = null;
   /** The newest complete snapshot since the start; undefined before the first. */
   last: LastSnapshot | undefined;
@@ -158,7 +158,9 @@ export class SnapshotKeeper {
    * Apache writes a snapshot at every start. Then a purge would leave only the history of three starts.
    */
   takeAfterReplay({ txnsReplayed, logsSinceSnapshot }: Replay, snapCount: number): void {
-    if (txnsReplayed >= snapCount / 2 || logsSinceSnapshot >= logsPerSnapshot) this.take();
+    if (txnsReplayed < snapCount / 2 && logsSinceSnapshot < logsPerSnapshot) return;
+    // A failure is only logged. The error would last until the next snapshot, which may be months away.
+    this.take(() => this.error = null);
   }
 
   /** Aborts any snapshot that is being written or sent, and any running purge. */

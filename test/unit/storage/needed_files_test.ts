@@ -164,6 +164,28 @@ describe("a deleted file is named, and no txn is lost", () => {
   });
 });
 
+describe("after a regular snapshot has failed", () => {
+  function failSnapshot(): Server {
+    const server = new Server().write("1.1");
+    server.disk.fault = ({ path }) => path.endsWith(".partial") ? "ENOSPC" : null;
+    expect(server.takeSnapshot().scan()).toEqual(["A snapshot could not be written"]);
+    server.disk.fault = null;
+    return server;
+  }
+
+  test("the error is reported while writes work, until a snapshot is written", () => {
+    const server = failSnapshot().write("1.2");
+    expect([server.scan(), server.database.diskError?.code]).toEqual([[], "ENOSPC"]);
+    expect(server.takeSnapshot().database.diskError).toBeNull();
+  });
+
+  test("a deleted log is repaired without a pause", () => {
+    const server = failSnapshot().remove(/^log/);
+    expect(server.scan()).toEqual(["log.100000001", "repaired"]);
+    expect(server.cutPower()).toBe("1.1");
+  });
+});
+
 describe("the snapshot waits", () => {
   test("until the server has applied all of the deleted log", () => {
     const server = new Server().write("1.1");
@@ -266,7 +288,7 @@ describe("nothing is written", () => {
 });
 
 describe("no alarm comes", () => {
-  test.each([[[]], [["snapshot.compression.method=gz"]], [["forceSync=no"]], [["txnLogSizeLimitInKb=1"]]])(
+  test.each([[[]], [["snapshot.compression.method=gz"]], [["forceSync=no"]]])(
     "from snapshots and purges that overtake a scan, with %j",
     (settings) => {
       const server = new Server(["snapCount=2", ...settings]);
@@ -280,6 +302,12 @@ describe("no alarm comes", () => {
       expect(server.files.filter((name) => name.startsWith("snapshot"))).toHaveLength(3);
     },
   );
+
+  test("from logs that txnLogSizeLimitInKb has closed", () => {
+    const server = new Server(["txnLogSizeLimitInKb=1"]).write("1.1-1.30").write("1.31-1.60");
+    expect(server.scan()).toEqual([]);
+    expect(server.files.filter((name) => name.startsWith("log")).length).toBeGreaterThan(1);
+  });
 
   test("from a log that begins during a scan", () => {
     const server = new Server().write("1.1");

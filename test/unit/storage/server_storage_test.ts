@@ -86,6 +86,17 @@ describe("a server that starts", () => {
     expect(snapshotsAt).toEqual([8, 16]);
   });
 
+  test("only logs a failure of that snapshot: the next may be months away", async () => {
+    const disk = await usedDisk(10);
+    const logger = new RecordedLogger();
+    disk.fault = ({ path }) => path.endsWith(".partial") ? "ENOSPC" : null;
+    const server = await start(disk, ["snapCount=20"], undefined, { logger });
+    disk.settle();
+    expect(logger.lines).toEqual([expect.stringContaining("A snapshot could not be written")]);
+    expect(viewOf(server).diskError).toBeUndefined();
+    await stopOn(disk, server);
+  });
+
   test("and stops while it writes a snapshot leaves no part of it", async () => {
     const disk = await usedDisk(10);
     const server = await start(disk, ["snapCount=20"]);
