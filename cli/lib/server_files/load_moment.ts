@@ -131,7 +131,8 @@ export function explainStorageErrors<T>(files: PastFiles, work: () => T): T {
     if (error instanceof MissingTxnsError) {
       throw failure(
         `The logs in ${files.dirs.logs} lack the txns after 0x${zxidToHex(error.before)}: ` +
-          "this server received a snapshot from its leader at that point. Another member may have them",
+          "this server received a snapshot from its leader at that point, or a log was deleted. " +
+          "Another member may have them",
       );
     }
     const isKnown = error instanceof CorruptLogError || error instanceof DiskError ||

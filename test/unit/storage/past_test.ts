@@ -5,10 +5,14 @@ import {
   findZxidAtTime,
   loadPast,
 } from "../../../cli/lib/server_files/look_back/past.ts";
+import { makeZxid } from "../../../src/protocol/zxid.ts";
+import { MissingTxnsError } from "../../../src/storage/errors.ts";
+import { logName } from "../../../src/storage/file_names.ts";
+import { logHeader, zxidBeforeOffset } from "../../../src/storage/log/txn_log_format.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { makeTree } from "../../kit/txns.ts";
-import { dirs, entryFor, logFile, pathFor, writeSnapshotNow } from "../../kit/log_files.ts";
+import { create, entryOf, makeTree } from "../../kit/txns.ts";
+import { dirs, entryFor, join, logFile, pathFor, record, writeSnapshotNow } from "../../kit/log_files.ts";
 
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
@@ -86,4 +90,32 @@ test("a time stands for the newest txn up to then", () => {
   expect([2999, 3000, 8999, 9000, 99_000].map((timeMs) => findZxidAtTime({ disk, dirs }, timeMs))).toEqual([
     ...[null, 3, 8, 9, 12],
   ]);
+});
+
+test("a time is refused if the txns after it are missing, since some of them may be earlier", () => {
+  const disk = diskWith({ "log.3": range(3, 5), "log.9": range(9, 10) });
+  const zxidAt = (timeMs: number) => findZxidAtTime({ disk, dirs }, timeMs);
+  expect([4999, 9000, 99_000].map(zxidAt)).toEqual([4, 9, 10]);
+  for (const timeMs of [5000, 7000, 8999]) expect(() => zxidAt(timeMs)).toThrow(MissingTxnsError);
+  expect(disk.openFiles).toBe(0);
+});
+
+test("a time is refused in the deleted last log of an epoch, if the next log names that log's last txn", () => {
+  const disk = diskWith({ "log.3": range(3, 5) });
+  const first = makeZxid(1, 1);
+  const log = Buffer.from(join(logHeader, record(entryOf(create("/a"), { zxid: first, timeMs: 9000 }))));
+  const zxidAt = (zxidBefore: bigint) => {
+    log.writeBigInt64BE(zxidBefore, zxidBeforeOffset);
+    disk.put(`${dirs.logs}/${logName(first)}`, log);
+    return findZxidAtTime({ disk, dirs }, 7000);
+  };
+  expect([zxidAt(0n), zxidAt(5n)]).toEqual([5, 5]);
+  expect(() => zxidAt(8n)).toThrow(MissingTxnsError);
+});
+
+test("a time after the last txn is accepted beside the snapshot that Apache writes after an election", () => {
+  const disk = diskWith({ "log.3": range(3, 5) });
+  putSnapshot(disk, 2);
+  putSnapshot(disk, makeZxid(2, 0), 5);
+  expect(newestAt(disk, findZxidAtTime({ disk, dirs }, 99_000)!)).toBe(5);
 });

@@ -82,9 +82,18 @@ export function findRecoverableRange({ disk, dirs }: PastFiles, tree: DataTree):
   return null;
 }
 
-/** @returns The last txn up to a time; null if the logs begin later. @throws {DiskError} */
+/**
+ * @returns The last txn up to a time; null if the logs begin later.
+ * @throws {MissingTxnsError} If the next txns are missing: they may be from before that time, too.
+ * @throws {CorruptLogError | DiskError}
+ */
 export function findZxidAtTime({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
-  return findPlaceInLogs(disk, listByZxid(disk, dirs.logs, "log"), timeMs).zxid;
+  const { zxid } = findPlaceInLogs(disk, listByZxid(disk, dirs.logs, "log"), timeMs);
+  if (zxid === null) return null;
+  const fromZxid = zxid + 1;
+  using reader = new LogReader({ disk, directory: dirs.logs, fromZxid, gapless: true, logger: silentLogger });
+  reader.next();
+  return zxid;
 }
 
 /**
