@@ -12,6 +12,7 @@ import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
 import { binary } from "../../packaging/executable/build.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
+import { alike, createEnsemble, isLooking } from "../kit/ensemble.ts";
 import { runProcessSync, startProcess } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";
@@ -55,6 +56,21 @@ test("by ZooKeeper's script names, a server is started, asked, used and stopped"
   });
   expect(run("zkServer.sh", "--config", directory, "stop").out).toBe("Stopping zookeeper ... STOPPED\n");
   expect(run("zkServer.sh", "--config", directory, "status")).toMatchObject({ code: 1 });
+});
+
+test("zookeeper-ready passes for a member without a quorum, and fails for a frozen or dead one", async () => {
+  await using ensemble = await createEnsemble(alike("zoon"));
+  const member = ensemble.member(1);
+  const probe = (...words: string[]) =>
+    runProcessSync([binary, "--as-script", "zookeeper-ready", String(member.port), ...words]).code;
+  member.start();
+  await member.logs(isLooking);
+  await until("the client port to answer", async () => await member.word("srvr") || undefined);
+  expect(probe("--timeout", "60s")).toBe(0);
+  member.pause();
+  expect(probe()).toBe(1);
+  await member.kill();
+  expect(probe()).toBe(1);
 });
 
 test("a server with nothing but a TLS port is asked, too; the scripts beside zoo.cfg name log, pid file and the client's certificate", async () => {

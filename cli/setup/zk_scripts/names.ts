@@ -13,7 +13,8 @@ const scripts: Readonly<Record<string, readonly string[]>> = {
   "zkSnapshotComparer.sh": ["snapshot", "compare"],
   "zkSnapshotRecursiveSummaryToolkit.sh": ["snapshot", "--sizes"],
   "zkCleanup.sh": ["purge"],
-  "zookeeper-ready": ["health", "--ready", "-s"],
+  // Not --ready: Kubernetes' tutorial starts the second pod only after the first has passed this probe.
+  "zookeeper-ready": ["health", "-s"],
 };
 
 /** Scripts from ZooKeeper's container images. In Zoon's image they are links. */
