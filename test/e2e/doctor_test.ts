@@ -45,6 +45,21 @@ test("a zoo.cfg is examined with its directories, and nothing is changed", async
   expect(findings.some(({ seen }) => seen.includes("tickTme (tickTime?)"))).toBe(true);
 });
 
+test("servers that each serve a tree of their own get a note in place of Nothing found", async () => {
+  await using one = await startServer();
+  await using other = await startServer();
+  const { code, out } = await runZoon([
+    "doctor",
+    "--timeout",
+    "60s",
+    "-s",
+    `${one.address},${other.address}`,
+  ]);
+  for (const { address } of [one, other]) expect(out).toContain(`note  ${address}: runs standalone`);
+  expect(out).not.toContain("Nothing found");
+  expect(code).toBe(0);
+});
+
 test("a dataDir in /tmp is a finding, also where /tmp is a link", async () => {
   const zooCfg = makeTempPath();
   writeFileSync(zooCfg, "dataDir=/tmp/zoon-never-made\nclientPort=2181\n");

@@ -6,6 +6,7 @@ import {
   type Membership,
   normalizeHost,
   votersOf,
+  weightOf,
 } from "../../../src/quorum/membership.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
@@ -14,11 +15,41 @@ const thirdServerAdvice = "add a third server";
 
 /** Runs a check on the list of the first server that has told its list. */
 export function checkRunningMembers(servers: readonly ServerEvidence[], check = checkMembers): Finding[] {
-  const { members = [], conf = [] } = servers.find((server) => (server.members?.length ?? 0) > 0) ?? {};
+  const membership = readMembership(servers.find((server) => (server.members?.length ?? 0) > 0));
+  return membership === undefined ? [] : check(membership, servers[0].server);
+}
+
+function readMembership({ members = [], conf = new Map() }: Partial<ServerEvidence> = {}) {
   const votes = [...conf].filter(([key]) => isMemberKey(key) && !key.startsWith("server."));
   const lines = [...members.map((line) => line.split("=")), ...votes].map(([key, value]) => ({ key, value }));
   const { membership, problems } = parseMemberLines(lines, { version: 0, multiAddress: true });
-  return problems.length > 0 || votersOf(membership).length === 0 ? [] : check(membership, servers[0].server);
+  return problems.length > 0 || votersOf(membership).length === 0 ? undefined : membership;
+}
+
+/** @returns Each voter's weight and the first voter of its group, in a form that can be compared. */
+export function normalizeVotes(server: ServerEvidence): string | undefined {
+  const membership = readMembership(server);
+  if (membership === undefined) return undefined;
+  const ids = votersOf(membership).map(({ id }) => id);
+  const groups = ids.map((id) => membership.groups?.get(id));
+  return ids.map((id, at) => `${weightOf(membership, id)} in ${groups.indexOf(groups[at])}`).join();
+}
+
+/** Finds members that may have started without their `server.N` lines. They may be unrelated servers, too. */
+export function findStandaloneServers(servers: readonly ServerEvidence[]): Finding[] {
+  // Only a leader reports its followers.
+  const leader = servers.find(({ figures }) =>
+    Number(figures?.get("synced_followers")) < Number(figures?.get("quorum_size")) - 1
+  );
+  return servers.filter(({ report }) => servers.length > 1 && report?.mode === "standalone").map((each) => ({
+    severity: leader === undefined ? "note" : "error",
+    where: each.server,
+    seen: "runs standalone, and serves a tree of its own" +
+      (leader === undefined ? "" : `, while ${leader.server}, the leader, misses a voter`),
+    advice:
+      "if it should be a member, stop it, put the server.N lines into its zoo.cfg, move its version-2 " +
+      "directories away, and start it. If all ran standalone, keep the data of one, and start that one first",
+  }));
 }
 
 /** @param where What the findings are about. */

@@ -5,7 +5,7 @@ import type { ServerEvidence } from "../servers/server_evidence.ts";
 import { findFollowerFaults, findNearLimits, findServerFaults } from "../servers/server_findings.ts";
 import { checkBalance } from "./balance_check.ts";
 import { checkElections } from "./election_check.ts";
-import { checkRunningMembers } from "./member_checks.ts";
+import { checkRunningMembers, normalizeVotes } from "./member_checks.ts";
 import { normalizeLine, replaceOwnWildcards } from "./member_spelling.ts";
 
 /** A check that compares the servers of an ensemble with each other. */
@@ -50,22 +50,15 @@ const ensembleChecks: readonly EnsembleCheck[] = [
         }),
     }));
   },
-  (servers) => {
-    const lists = new Map<string, string[]>();
-    for (const { server, members } of servers) {
-      if (members === undefined || members.length === 0) continue;
-      const list = members.map(normalizeLine).join("\n");
-      lists.set(list, [...lists.get(list) ?? [], server]);
-    }
-    if (lists.size < 2) return [];
-    return [{
-      severity: "error",
-      where: [...lists.values()].map((group) => group.join(" and ")).join(" | "),
+  (servers) =>
+    findDifference(servers, ({ members }) => members?.map(normalizeLine).join("\n"), {
       seen: "their lists of servers differ",
       advice:
         "put the same list in every zoo.cfg, or change it with reconfig; restart the servers one at a time",
-    }];
-  },
+    }) ?? findDifference(servers, normalizeVotes, {
+      seen: "their group.N or weight.N lines differ, so two sets of servers may each count as a quorum",
+      advice: "put the leader's lines into every zoo.cfg, and restart those that differ, one at a time",
+    }) ?? [],
   (servers) => {
     const byId = new Map<string, string[]>();
     for (const { server, conf, members = [] } of servers) {
@@ -92,3 +85,14 @@ const ensembleChecks: readonly EnsembleCheck[] = [
   },
   findDigestMismatches,
 ];
+
+/** @param read Servers for which it returns no text are left out. @returns Undefined if the others agree. */
+function findDifference(
+  servers: readonly ServerEvidence[],
+  read: (server: ServerEvidence) => string | undefined,
+  texts: Pick<Finding, "seen" | "advice">,
+): Finding[] | undefined {
+  const sides = [...Map.groupBy(servers.filter(read), read).values()];
+  const where = sides.map((side) => side.map(({ server }) => server).join(" and ")).join(" | ");
+  return sides.length < 2 ? undefined : [{ severity: "error", where, ...texts }];
+}

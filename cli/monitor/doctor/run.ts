@@ -8,6 +8,7 @@ import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/
 import { checkFiles } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import { checkLog } from "../../lib/checks/log_checks.ts";
+import { findStandaloneServers } from "../../lib/checks/member_checks.ts";
 import { checkOpenPorts } from "../../lib/checks/open_port_checks.ts";
 import { checkQuorumPorts } from "../../lib/checks/quorum_port_check.ts";
 import { checkServers } from "../../lib/checks/server_checks.ts";
@@ -40,9 +41,11 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
   const { zooCfg, server, log, timeout = answerMsMax, json } = flags;
   const findings = zooCfg === undefined ? [] : await checkFiles(zooCfg, timeout);
   if (log !== undefined) findings.push(...checkLog(log));
-  let gap: Finding | undefined;
+  /** Signs that the servers asked are not one whole ensemble. Even as notes they rule out "Nothing found". */
+  const doubts: Finding[] = [];
   if ((zooCfg === undefined && log === undefined) || server !== undefined) {
-    const hosts = server ?? await chooseDefaultServers((installed) => gap = findUnaskedMembers(installed));
+    const hosts = server ??
+      await chooseDefaultServers((installed) => doubts.push(...findUnaskedMembers(installed)));
     const addresses = await deduplicateServers(readConnectionString(hosts).servers);
     const ask: typeof sendFourLetterWord = (address, word) =>
       word === "srvr"
@@ -63,9 +66,10 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
       checkOpenPorts(answering, evidence, timeout),
     ]);
     findings.push(...checkServers(evidence), ...ports.flat());
+    doubts.push(...findStandaloneServers(evidence));
   }
-  const isWell = gap === undefined && findings.every(({ severity }) => severity === "note");
-  if (gap !== undefined) findings.push(gap);
+  const isWell = doubts.length === 0 && findings.every(({ severity }) => severity === "note");
+  findings.push(...doubts);
   findings.sort((one, other) => severities.indexOf(one.severity) - severities.indexOf(other.severity));
   writeOut(
     json === true
@@ -77,15 +81,15 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
 }
 
 /** @returns A note if the installed zoo.cfg does not lead to every member, as in a pod with TLS. */
-function findUnaskedMembers({ all, memberCount }: InstalledAddresses): Finding | undefined {
+function findUnaskedMembers({ all, memberCount }: InstalledAddresses): Finding[] {
   const asked = all.split(",").length;
-  return asked >= memberCount ? undefined : {
+  return asked >= memberCount ? [] : [{
     severity: "note",
     where: "ensemble",
     seen:
       `could ask only ${asked} of the ${memberCount} members: zoo.cfg has no separate client address for the others`,
     advice: "name all members with -s. If other machines can reach only their TLS ports, add --ca and --cert",
-  };
+  }];
 }
 
 function formatFindings(findings: readonly Finding[], isWell: boolean, paint: Paint): string {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { findStandaloneServers } from "../../../../../cli/lib/checks/member_checks.ts";
 import { checkServers } from "../../../../../cli/lib/checks/server_checks.ts";
 import type { ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
 import type { ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
@@ -312,6 +313,81 @@ test.each([
   [9, "group.1=1:2:3 group.2=4:5:6 group.3=7:8:9"],
 ])("%i servers with %s get no finding", (size, votes) => {
   expect(checkVotes(size, votes)).toEqual([]);
+});
+
+describe("groups and weights", () => {
+  const five = [1, 2, 3, 4, 5].map((id) => `server.${id}=zk${id}:1:2`);
+  /** @param votes The lines of each server. */
+  const findErrors = (...votes: string[]) =>
+    checkServers(votes.map((lines, at) => {
+      const pairs = `serverId=${at + 1} ${lines}`.split(" ").map((line) =>
+        line.split("=") as [string, string]
+      );
+      return well(at + 1, { members: five, conf: new Map(pairs) });
+    })).filter(({ severity }) => severity === "error");
+
+  test.each([
+    ["group.1=1:2:3:4:5 weight.1=3", "group.1=1:2:3:4:5 weight.5=3"],
+    ["group.1=1:2:3:4:5 weight.1=3", "group.1=1:2:3:4:5"],
+    ["group.1=1:2 group.2=3:4 group.3=5", "group.1=1 group.2=2:3 group.3=4:5"],
+    ["group.1=1:2 group.2=3:4 group.3=5", ""],
+  ])("differ in %j and %j", (one, other) => {
+    expect(findErrors(one, other, one)).toEqual([{
+      severity: "error",
+      where: "zk1:2181 and zk3:2181 | zk2:2181",
+      seen: expect.stringContaining("group.N or weight.N lines differ"),
+      advice: expect.stringContaining("restart those that differ, one at a time"),
+    }]);
+  });
+
+  test.each([
+    ["group.1=1:2:3:4:5 weight.1=3 weight.2=2", "weight.2=2 weight.1=3 group.1=5:4:3:2:1"],
+    [
+      "group.1=1:2:3:4:5 weight.2=2",
+      "group.1=1:2:3:4:5 weight.1=1 weight.2=2 weight.3=1 weight.4=1 weight.5=1",
+    ],
+    ["group.1=1:2 group.2=3:4 group.3=5", "group.7=5 group.8=4:3 group.9=1:2"],
+    ["group.1=1:2:3:4:5", ""],
+  ])("mean the same in %j and %j", (one, other) => {
+    expect(findErrors(one, other, one)).toEqual([]);
+  });
+
+  test("are not blamed for a list of servers that differs", () => {
+    expect(seen(well(1), well(2, { members: five }))).toEqual([
+      expect.stringContaining("lists of servers differ"),
+    ]);
+  });
+});
+
+describe("a standalone server", () => {
+  const serving = (id: number, mode: string, figures: Record<string, string> = {}) =>
+    well(id, { report: { mode } as ServerReport, figures: new Map(Object.entries(figures)) });
+  const leader = (followers: number) =>
+    serving(1, "leader", { quorum_size: "3", synced_followers: `${followers}` });
+  const found = (...servers: ServerEvidence[]) =>
+    findStandaloneServers(servers).map(({ severity, where }) => `${severity} ${where}`);
+
+  test("is no finding if it is the only one asked", () => {
+    expect(found(serving(1, "standalone"))).toEqual([]);
+  });
+
+  test("is a note beside another, which may be the same under a second name", () => {
+    expect(found(serving(1, "standalone"), serving(2, "standalone"))).toEqual([
+      "note zk1:2181",
+      "note zk2:2181",
+    ]);
+  });
+
+  test("is a note beside a complete ensemble, and an error if the leader misses a voter", () => {
+    const others = [serving(2, "follower"), serving(3, "standalone")];
+    expect([found(leader(2), ...others), found(leader(1), ...others)]).toEqual([["note zk3:2181"], [
+      "error zk3:2181",
+    ]]);
+  });
+
+  test.each(["observer", "read-only"])("is not mistaken for a mirror in the mode %s", (mode) => {
+    expect(found(leader(1), serving(2, "follower"), serving(3, mode))).toEqual([]);
+  });
 });
 
 test("two voters need a third, also in a group", () => {
