@@ -34,6 +34,10 @@ test("a majority of the weight in a majority of the groups is a quorum, with mix
     ) {
       expect((await runZoon(words)).out).toContain("there is no quorum without server 4:");
     }
+    // Each prints the same groups and weights in its own order.
+    const { out } = await runZoon(["doctor", "--timeout", "60s", "-s", servers.connectString]);
+    expect(out).toContain("there is no quorum without server 4:");
+    expect(out).not.toContain("lines differ");
     for (const id of [1, 5, 6]) {
       await servers.member(id).kill();
       await writeSome(await servers.settled(), 10);
