@@ -55,7 +55,8 @@ async function takeBench(browser: Browser, directory: string): Promise<void> {
   const [command, file] = /^zoon bench .*--html (\S+).*/m.exec(
     readFileSync(join(root, "README.md"), "utf8"),
   )!;
-  await Bun.$`${zoonBinary} ${command.split(" ").slice(1)}`.cwd(directory).quiet();
+  const words = ["ensemble", "--base-port", "0", "--", zoonBinary, ...command.split(" ").slice(1)];
+  await Bun.$`${zoonBinary} ${words}`.cwd(directory).quiet();
   await browser.resize({ width: 1040, height: 1200 });
   await browser.goTo(pathToFileURL(join(directory, file)).href);
   await browser.until(`document.readyState === "complete" && document.querySelector(".charts") !== null`);
