@@ -10,7 +10,7 @@ import type { Database } from "../storage/database.ts";
 
 /** The parts of the server that both the leader role and the learner role use. */
 export interface RoleOptions {
-  readonly host: Pick<
+  readonly hub: Pick<
     ClientHub,
     | "apacheFieldBytesMax"
     | "budget"

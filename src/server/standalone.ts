@@ -100,7 +100,7 @@ export class StandaloneServer implements RunningServer {
         log: core.database.log,
         metrics: core.metrics,
         logger: world.logger,
-        host: hub,
+        hub,
         learners: null,
         // After 2^32 txns the counter continues in the next epoch, as in Apache. No other server has to
         // agree.

@@ -119,8 +119,8 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
       makePreparation: (zxid) => core.makePreparation(zxid),
       metrics: core.metrics,
       logger: this.#core.world.logger,
-      host: core.hub,
-      peer: this,
+      hub: core.hub,
+      host: this,
       membership: this,
       trace: this.#core.world.trace,
     }, (packet) => this.#onWorkerPacket(packet));

@@ -179,7 +179,7 @@ export class HubBench {
       },
       metrics,
       logger: silentLogger,
-      host: this.hub,
+      hub: this.hub,
       learners: voters.length === 1 ? null : {
         broadcast: { onProposed: () => {}, checkBacklog: () => {}, onCommitted: () => {} },
         committedLog: new CommittedLog(0, 0),

@@ -57,7 +57,7 @@ export function becomeLearner(
     makePreparation: () => makePreparation(tree, testAccess()),
     metrics,
     logger: silentLogger,
-    host: hub,
+    hub,
     ...options,
   });
   hub.clients.clear();

@@ -213,8 +213,8 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
       clock: this.#group.clock,
       metrics: core.metrics,
       logger: silentLogger,
-      host: core.hub,
-      peer: this,
+      hub: core.hub,
+      host: this,
       membership: this,
       trace: (event: TraceEvent) => this.#onTrace(event),
     };

@@ -79,14 +79,14 @@ export const elections: readonly Mutation[] = [
   {
     bug: "clients are held although the log is truncated",
     file: followerSync,
-    from: '    host.held.closeAll("this server must truncate its log");\n',
+    from: '    hub.held.closeAll("this server must truncate its log");\n',
     to: "",
     noticedBy: ["held-through-truncation"],
   },
   {
     bug: "clients are held although the tree is replaced",
     file: followerSync,
-    from: '    host.held.closeAll("this server needs all data from the leader");\n',
+    from: '    hub.held.closeAll("this server needs all data from the leader");\n',
     to: "",
     noticedBy: ["held-through-truncation"],
   },

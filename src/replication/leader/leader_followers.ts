@@ -23,7 +23,7 @@ export interface Follower {
   readonly heardMs: number;
 }
 
-export interface LeaderFollowersOptions extends Pick<LeaderPeerOptions, "self" | "host" | "mayLead"> {
+export interface LeaderFollowersOptions extends Pick<LeaderPeerOptions, "self" | "hub" | "mayLead"> {
   readonly role: LeaderRole;
   learners(): Iterable<LearnerLink>;
   quorums(): readonly Quorum[];
@@ -52,7 +52,7 @@ export class LeaderFollowers {
   }
 
   get all(): Follower[] {
-    const { self, role, quorums, mayLead, host: { turn } } = this.#options;
+    const { self, role, quorums, mayLead, hub: { turn } } = this.#options;
     const voters = this.#listSyncedVoters(LearnerFeature.handOver).filter(({ progress }) =>
       turn.nowMs - progress.heardMs <= progress.heartbeatTimeoutMs
     );

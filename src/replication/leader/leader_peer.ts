@@ -66,10 +66,10 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   constructor(options: LeaderPeerOptions) {
     this.#options = options;
     this.#quorums = options.quorums;
-    const { database, host } = options;
+    const { database, hub } = options;
     this.committedLog = database.committedLog;
     this.#lastZxid = database.tree.lastProcessedZxid;
-    this.#beganMs = host.turn.nowMs;
+    this.#beganMs = hub.turn.nowMs;
     this.requests = new LearnerRequests(options, this);
     this.broadcast = new LearnerBroadcast(options, this.requests);
     this.#protocol = new LeaderProtocol({
@@ -78,7 +78,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       currentEpoch: database.currentEpoch,
       lastZxid: this.#lastZxid,
       isUnapplied: (zxid) => this.#isUnapplied(zxid),
-      nowMs: host.turn.nowMs,
+      nowMs: hub.turn.nowMs,
     }, this);
   }
 
@@ -96,7 +96,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   get hold(): HoldOrReason {
-    return { heardMs: this.#protocol.quorumHeardMs(this.#options.host.turn.nowMs) };
+    return { heardMs: this.#protocol.quorumHeardMs(this.#options.hub.turn.nowMs) };
   }
 
   /** See {@link LeaderProtocol.wasReached}. */
@@ -106,7 +106,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
 
   /** True if this leader has not heard from a quorum for half of `syncLimit`. */
   get hasQuorumTimedOut(): boolean {
-    const { tickMs, syncLimitTicks, host: { turn: { nowMs } } } = this.#options;
+    const { tickMs, syncLimitTicks, hub: { turn: { nowMs } } } = this.#options;
     return nowMs - this.#protocol.quorumHeardMs(nowMs) > tickMs * syncLimitTicks / 2;
   }
 
@@ -120,17 +120,17 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       syncedNonVotingFollowers: synced.filter((learner) => !learner.isObserver && !votes(learner)).length,
       syncedObservers: synced.filter((learner) => learner.isObserver).length,
       pendingSyncs: this.requests.pendingSyncs,
-      uptimeMs: this.#options.host.turn.nowMs - this.#beganMs,
+      uptimeMs: this.#options.hub.turn.nowMs - this.#beganMs,
     };
   }
 
   start(): void {
-    this.#catchDiskErrors(() => this.#protocol.start(this.#options.host.turn.nowMs));
+    this.#catchDiskErrors(() => this.#protocol.start(this.#options.hub.turn.nowMs));
   }
 
   /** Accepts a connection from the quorum port. */
   accept(link: QuorumLink): void {
-    const progress = this.#protocol.onConnected(this.#nextLink++, this.#options.host.turn.nowMs);
+    const progress = this.#protocol.onConnected(this.#nextLink++, this.#options.hub.turn.nowMs);
     const learner = new LearnerLink(this.#options, this, this.#protocol, link, progress);
     link.packetBytesMax = limits.learnerGreetingBytesMax;
     this.#learners.set(progress.link, learner);
@@ -139,7 +139,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
 
   onTimer(nowMs: number): void {
     if (this.hasEnded) return;
-    dropSlowNonMembers(this.#learners.values(), this.#options.host.budget.linkQueueBytesMax);
+    dropSlowNonMembers(this.#learners.values(), this.#options.hub.budget.linkQueueBytesMax);
     this.countQueuedAcks();
     const role = this.role;
     const ownZxid = role === null ? 0 : Math.max(role.lastCommitted, role.ackedBy(this.#options.self));
@@ -158,8 +158,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
    */
   onPeerLooking(server: ServerId, vote: Vote): void {
     if (vote.leader === server) this.#ownVotes.set(server, vote);
-    const { host, epochWaitMs } = this.#options;
-    if (!this.#protocol.isWithoutFollowers || host.turn.nowMs - this.#beganMs < epochWaitMs) return;
+    const { hub, epochWaitMs } = this.#options;
+    if (!this.#protocol.isWithoutFollowers || hub.turn.nowMs - this.#beganMs < epochWaitMs) return;
     this.stepDown(
       `server ${server} is looking for a leader, and no follower has joined for ${epochWaitMs} ms`,
     );
@@ -177,7 +177,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   /** Sends a heartbeat at once. */
   sendHeartbeat(): void {
     if (this.hasEnded) return;
-    const { peer: { heartbeatTimeoutMs = noTimeout }, clock } = this.#options;
+    const { host: { heartbeatTimeoutMs = noTimeout }, clock } = this.#options;
     // Read the clock first, since the process may be paused while it sends.
     const nowMs = clock.monotonicMs();
     for (const learner of this.#learners.values()) this.#sendEarlyHeartbeat(learner);
@@ -192,7 +192,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
    */
   #sendEarlyHeartbeat({ link, features, progress }: LearnerLink): void {
     if (progress.phase === "broadcast" || (features & LearnerFeature.earlyHeartbeats) === 0) return;
-    link.sendNow(PacketType.heartbeat, this.#options.peer.heartbeatTimeoutMs ?? noTimeout);
+    link.sendNow(PacketType.heartbeat, this.#options.host.heartbeatTimeoutMs ?? noTimeout);
   }
 
   /**
@@ -241,14 +241,14 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     const { link, progress } = learner;
     this.#sendEarlyHeartbeat(learner);
     const { serverId, isObserver, acceptedEpoch } = info;
-    const { logger, trace, host } = this.#options;
+    const { logger, trace, hub } = this.#options;
     logger[this.#chooseLogLevel(serverId)]("Learner connected", {
       server: serverId,
       role: isObserver ? "observer" : "follower",
       address: link.address,
     });
     trace?.({ kind: "learnerInfo", peer: serverId, link: progress.link, epoch: acceptedEpoch });
-    this.#protocol.onInfo(progress, { ...info, isBehind: this.#isBehind(serverId) }, host.turn.nowMs);
+    this.#protocol.onInfo(progress, { ...info, isBehind: this.#isBehind(serverId) }, hub.turn.nowMs);
   }
 
   /**
@@ -300,7 +300,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   #saveEpoch(name: EpochName, epoch: number, then: (nowMs: number) => void): void {
-    const { database, host: { turn } } = this.#options;
+    const { database, hub: { turn } } = this.#options;
     database.saveEpochLater(name, epoch, (error) => {
       turn.begin();
       if (error !== null) this.onThrown(error);
@@ -322,14 +322,14 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   synchronize(progress: LearnerProgress): void {
     const learner = this.#learners.get(progress.link);
     if (learner === undefined) return;
-    const onProgress = () => this.#protocol.onHeard(progress, this.#options.host.turn.nowMs);
+    const onProgress = () => this.#protocol.onHeard(progress, this.#options.hub.turn.nowMs);
     sendMissingHistory(this.#options, learner, this.role, makeZxid(this.epoch, 0), onProgress);
     learner.syncedUpTo = this.role?.lastCommitted ?? makeZxid(this.epoch, 0);
     this.broadcast.add(learner);
   }
 
   establish(epoch: number): void {
-    const { self, database, peer, trace } = this.#options;
+    const { self, database, host, trace } = this.#options;
     const start = makeZxid(epoch, 0);
     assert(this.role === null, "a leader establishes one epoch");
     assert(
@@ -356,14 +356,14 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
       quorums: () => this.#quorums,
     });
     trace?.({ kind: "established", epoch });
-    peer.onEstablished(this.role, epoch);
+    host.onEstablished(this.role, epoch);
   }
 
   sendUpToDate(progress: LearnerProgress): void {
     const learner = this.#learners.get(progress.link);
     if (learner === undefined) return;
     assert(this.role !== null, "a learner serves only when its leader has a quorum");
-    learner.upToDateMs = this.#options.host.turn.nowMs;
+    learner.upToDateMs = this.#options.hub.turn.nowMs;
     learner.link.packetBytesMax = Infinity;
     learner.link.send(PacketType.upToDate, -1, null);
     this.sendHeartbeat();
@@ -390,7 +390,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   stepDown(reason: string): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    this.#options.peer.onLeadershipEnded(reason);
+    this.#options.host.onLeadershipEnded(reason);
   }
 
   // The `Learners` interface, which the role calls.
@@ -433,7 +433,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   onThrown(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
     this.#options.database.onSyncFailed(error);
-    this.#options.peer.onDiskFailed();
+    this.#options.host.onDiskFailed();
     this.stepDown(`the disk failed: ${error.message}`);
   }
 }

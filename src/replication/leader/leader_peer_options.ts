@@ -41,7 +41,7 @@ type Settings =
 export interface LeaderPeerOptions extends PeerOptions, Settings {
   /** If no follower has joined after this many ms, the leader steps down when a voter looks for a leader. */
   readonly epochWaitMs: number;
-  readonly peer: LeaderPeerHost;
+  readonly host: LeaderPeerHost;
   readonly membership: LeaderMembership;
   /** The epoch is durably accepted, so files may be named after it. @throws {DiskError} */
   onEpochAccepted(epoch: number): void;

@@ -110,8 +110,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.mode = options.learners === null ? "standalone" : "leader";
     this.asksForSync = options.learners !== null;
     this.#reply = new WriteReplyBuilder(options.tree.store);
-    this.#applySlices = new ApplySlices(options.host);
-    this.#refused = new RefusedWrites(options.host);
+    this.#applySlices = new ApplySlices(options.hub);
+    this.#refused = new RefusedWrites(options.hub);
   }
 
   /** Txns proposed and not applied. */
@@ -143,7 +143,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return () => {
       assert(this.#pauses > 0, "each pause is ended only once");
       this.#pauses--;
-      this.#options.host.turn.begin();
+      this.#options.hub.turn.begin();
     };
   }
 
@@ -167,7 +167,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * @throws {JuteError} If the body cannot be decoded.
    */
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
-    const { preparation, host } = this.#options;
+    const { preparation, hub } = this.#options;
     // Leave the write pending: the next leader will handle it.
     if (this.#stepDownIfDue()) return ErrorCode.ok;
     if (this.#state === "rollingBack") return ErrorCode.systemError;
@@ -177,9 +177,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     session.owner ??= connection;
     if (session.owner !== connection) return ErrorCode.sessionMoved;
     if (op === multi) request.partCodes = listOpCodes(op, body);
-    preparation.prepare(op, connection, request.xid, body, host.turn.wallMs);
+    preparation.prepare(op, connection, request.xid, body, hub.turn.wallMs);
     this.#countQuotaRefusal();
-    const proposal = new Proposal(preparation, host.turn.nowMs);
+    const proposal = new Proposal(preparation, hub.turn.nowMs);
     proposal.op = op;
     proposal.client = connection;
     proposal.request = request;
@@ -196,7 +196,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * the learner waits for a txn (PrepRequestProcessor.pRequest).
    */
   submitForwarded(request: ForwardedRequest): void {
-    const { preparation, host } = this.#options;
+    const { preparation, hub } = this.#options;
     const { sessionId, session, cxid, op, body, from } = request;
     if (this.#stepDownIfDue()) return;
     if (this.#state === "rollingBack") {
@@ -206,17 +206,17 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     let error = checkSession(request, this.#options);
     if (error === ErrorCode.ok) {
       // The learner reports active sessions only with the next PING, which may be too late for this session.
-      if (session !== null) session.heardMs = host.turn.nowMs;
+      if (session !== null) session.heardMs = hub.turn.nowMs;
       try {
-        preparation.prepare(op!, request, cxid, body, host.turn.wallMs);
+        preparation.prepare(op!, request, cxid, body, hub.turn.wallMs);
         this.#countQuotaRefusal();
       } catch (thrown) {
         if (!(thrown instanceof JuteError)) throw thrown;
         error = ErrorCode.marshallingError;
       }
     }
-    if (error !== ErrorCode.ok) preparation.prepareError(sessionId, cxid, error, host.turn.wallMs);
-    const proposal = new Proposal(preparation, host.turn.nowMs);
+    if (error !== ErrorCode.ok) preparation.prepareError(sessionId, cxid, error, hub.turn.wallMs);
+    const proposal = new Proposal(preparation, hub.turn.nowMs);
     proposal.op = op;
     proposal.from = from;
     if (op === closeSession && error === ErrorCode.ok) {
@@ -234,17 +234,17 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** Proposes the session of a learner's client. */
   createForwardedSession(sessionId: SessionId, timeoutMs: number, from: Forwarder): void {
-    const { host, preparation } = this.#options;
+    const { hub, preparation } = this.#options;
     if (this.#stepDownIfDue()) return;
     if (this.#state === "rollingBack") {
-      return host.workers?.onRefused(from, { sessionId, cxid: 0, error: ErrorCode.systemError });
+      return hub.workers?.onRefused(from, { sessionId, cxid: 0, error: ErrorCode.systemError });
     }
     // A session that is created after its closeSession would never end.
-    if (!isSessionId(sessionId) || host.clients.global.get(sessionId)?.closing === true) {
-      preparation.prepareError(sessionId, 0, ErrorCode.sessionExpired, host.turn.wallMs);
-      return this.#propose(new Proposal(preparation, host.turn.nowMs));
+    if (!isSessionId(sessionId) || hub.clients.global.get(sessionId)?.closing === true) {
+      preparation.prepareError(sessionId, 0, ErrorCode.sessionExpired, hub.turn.wallMs);
+      return this.#propose(new Proposal(preparation, hub.turn.nowMs));
     }
-    const session = host.clients.global.add(sessionId, timeoutMs, host.turn.nowMs);
+    const session = hub.clients.global.add(sessionId, timeoutMs, hub.turn.nowMs);
     session.owner = from;
     this.#proposeCreateSession(session, null, from);
   }
@@ -268,7 +268,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** Proposes an error txn without a session. It changes nothing, and its acks show which disks work. */
   proposeNoOp(): void {
     if (!this.#mayPropose()) return;
-    const { preparation, host: { turn } } = this.#options;
+    const { preparation, hub: { turn } } = this.#options;
     turn.begin();
     preparation.prepareError(noSession, 0, ErrorCode.unimplemented, turn.wallMs);
     this.#propose(new Proposal(preparation, turn.nowMs));
@@ -280,19 +280,19 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * at once.)
    */
   revalidate(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void {
-    const { host, learners } = this.#options;
+    const { hub, learners } = this.#options;
     const answer = () => {
-      const session = host.clients.global.get(id);
-      if (session === undefined) host.clients.refuseSession(claimant, id, "expired or unknown");
-      else if (session.closing) host.clients.refuseSession(claimant, id, "closing");
+      const session = hub.clients.global.get(id);
+      if (session === undefined) hub.clients.refuseSession(claimant, id, "expired or unknown");
+      else if (session.closing) hub.clients.refuseSession(claimant, id, "closing");
       else if (learners === null) {
         const zxid = Math.min(session.lastZxid, this.lastProposed);
-        if (zxid <= host.tree.lastProcessedZxid) return host.clients.reattach(claimant, id, timeoutMs);
+        if (zxid <= hub.tree.lastProcessedZxid) return hub.clients.reattach(claimant, id, timeoutMs);
         if (claimant.awaitEarlierWrite !== undefined) {
           this.#reconnects.push({ zxid, answer: claimant.awaitEarlierWrite() });
-          return host.clients.reattach(claimant, id, timeoutMs);
+          return hub.clients.reattach(claimant, id, timeoutMs);
         }
-        host.clients.move(session, timeoutMs, claimant.sessionOwner);
+        hub.clients.move(session, timeoutMs, claimant.sessionOwner);
         this.#reconnects.push({ zxid, answer: () => claimant.isClosed || answer() });
       } else {
         const move = this.moveSession(session, timeoutMs, claimant.sessionOwner);
@@ -300,7 +300,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
         else this.#moves.add(move, () => claimant.onSessionReady(session, move.zxid));
       }
     };
-    if (learners === null || host.clients.global.get(id)?.closing === false) return answer();
+    if (learners === null || hub.clients.global.get(id)?.closing === false) return answer();
     const waits = learners.whenConfirmed(() => {
       if (!claimant.isClosed) answer();
     });
@@ -313,7 +313,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * @returns Null if this leader proposes nothing more.
    */
   moveSession(session: Session, timeoutMs: number, owner: SessionOwner | LearnerId): Move | null {
-    const { preparation, tree, learners, host: { clients, turn } } = this.#options;
+    const { preparation, tree, learners, hub: { clients, turn } } = this.#options;
     // A client's leases rely on its granted timeout, so the next leader must know if the timeout grew.
     if (timeoutMs > session.recordedTimeoutMs && !this.#stepDownIfDue()) {
       session.recordedTimeoutMs = timeoutMs;
@@ -340,7 +340,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const { learners } = this.#options;
     assert(learners !== null, "a standalone server answers sync at once");
     // A local session has no move mark, so any proposal may be a write from its previous connection.
-    const moveZxid = this.#options.host.clients.global.get(claimant.sessionId)?.moveZxid ??
+    const moveZxid = this.#options.hub.clients.global.get(claimant.sessionId)?.moveZxid ??
       (this.#options.localSessions ? this.lastProposed : -1);
     this.#syncs.push(
       { claimant, request },
@@ -369,23 +369,23 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   tick(): void {
-    this.#options.host.clients.expireSessions();
+    this.#options.hub.clients.expireSessions();
   }
 
   onTurnEnd(): void {
-    const { host, learners } = this.#options;
+    const { hub, learners } = this.#options;
     if (this.#applySlices.resume()) this.#applyReady();
     if (this.#batchCount === 0) return;
     learners?.confirmAfterPause();
     if (this.#pauses > 0) return;
-    if (this.#batching.shouldWait(host.turn.nowMs)) host.turn.soon.set();
+    if (this.#batching.shouldWait(hub.turn.nowMs)) hub.turn.soon.set();
     else this.#sendBatch();
   }
 
   /** Gives the log and the learners all proposals that they do not have yet. */
   #sendBatch(): void {
-    const { learners, log, commits, host } = this.#options;
-    this.#batching.onSent(commits.lastProposed, commits.outstandingCount, host.turn.nowMs);
+    const { learners, log, commits, hub } = this.#options;
+    this.#batching.onSent(commits.lastProposed, commits.outstandingCount, hub.turn.nowMs);
     for (; this.#batchCount > 0; this.#batchCount--) {
       const proposal = this.#proposals.at(this.#proposals.length - this.#batchCount)!;
       learners?.broadcast.onProposed(proposal);
@@ -414,10 +414,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const proposal = this.#proposals.at(this.#committedCount);
     assert(proposal?.zxid === zxid, "txns are committed in the order they were proposed");
     this.#committedCount++;
-    const { learners, metrics, host, trace, commits, log } = this.#options;
-    this.#batching.onCommitted(zxid, log.lastFsyncMs, host.turn.nowMs);
+    const { learners, metrics, hub, trace, commits, log } = this.#options;
+    this.#batching.onCommitted(zxid, log.lastFsyncMs, hub.turn.nowMs);
     metrics.commits.add(1);
-    metrics.quorumAckLatency.record(host.turn.nowMs - proposal.proposedMs);
+    metrics.quorumAckLatency.record(hub.turn.nowMs - proposal.proposedMs);
     trace?.({ kind: "commit", zxid });
     learners?.broadcast.onCommitted(proposal);
     if (proposal.membership !== null) commits.onReconfigCommitted(this);
@@ -501,9 +501,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     connection: Connection | null,
     from: Forwarder | null = null,
   ): void {
-    const { preparation, host } = this.#options;
-    preparation.prepareCreateSession(session.id, session.timeoutMs, host.turn.wallMs);
-    const proposal = new Proposal(preparation, host.turn.nowMs);
+    const { preparation, hub } = this.#options;
+    preparation.prepareCreateSession(session.id, session.timeoutMs, hub.turn.wallMs);
+    const proposal = new Proposal(preparation, hub.turn.nowMs);
     proposal.session = session;
     proposal.client = connection;
     proposal.from = from;
@@ -517,9 +517,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     session: Session | null,
   ): boolean {
     if (!this.#mayPropose()) return false;
-    const { preparation, host } = this.#options;
-    preparation.prepare(op, { sessionId, authIds: [] }, 0, body, host.turn.wallMs);
-    const proposal = new Proposal(preparation, host.turn.nowMs);
+    const { preparation, hub } = this.#options;
+    preparation.prepare(op, { sessionId, authIds: [] }, 0, body, hub.turn.wallMs);
+    const proposal = new Proposal(preparation, hub.turn.nowMs);
     proposal.op = op;
     proposal.session = session;
     this.#propose(proposal);
@@ -570,10 +570,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   #apply(proposal: Proposal): void {
-    const { tree, metrics, host, trace, preparation, learners } = this.#options;
+    const { tree, metrics, hub, trace, preparation, learners } = this.#options;
     const { zxid, bytes, start, end } = proposal;
     assert(tree.lastProcessedZxid < zxid && zxid <= this.lastCommitted, "applied <= committed, in order");
-    metrics.appendToSyncedTime.record(host.turn.nowMs - proposal.proposedMs);
+    metrics.appendToSyncedTime.record(hub.turn.nowMs - proposal.proposedMs);
     this.#deliver(proposal);
     this.#moves.answer(zxid);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
@@ -582,17 +582,17 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** Applies a txn to the tree, and answers its client. */
   #deliver(proposal: Proposal): void {
-    const { tree, preparation, host } = this.#options;
+    const { tree, preparation, hub } = this.#options;
     const { zxid, bytes, start, end, request, op, session } = proposal;
     const reply = this.#reply;
     reply.begin(op?.reply ?? "nothing", request?.partCodes);
-    tree.apply(bytes, start, end, request === null ? null : reply, host.watches);
+    tree.apply(bytes, start, end, request === null ? null : reply, hub.watches);
     reply.end();
-    host.workers?.onApplied(zxid, bytes, start, end);
+    hub.workers?.onApplied(zxid, bytes, start, end);
     preparation.onApplied(zxid);
     if (session !== null && op === null) proposal.client?.onSessionReady(session);
     if (request !== null) proposal.connection.requests.onWriteDone(request, zxid, reply.error, reply.body);
-    if (session !== null && op !== null) host.clients.onSessionClosed(session);
+    if (session !== null && op !== null) hub.clients.onSessionClosed(session);
   }
 
   #answerSyncs(): void {

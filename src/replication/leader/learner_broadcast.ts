@@ -62,7 +62,7 @@ export class LearnerBroadcast implements Broadcast {
   }
 
   onProposed(proposal: Proposal): void {
-    const { membership, host: { turn: { nowMs } } } = this.#options;
+    const { membership, hub: { turn: { nowMs } } } = this.#options;
     if (proposal.membership !== null) membership.onReconfigProposed(proposal);
     const { zxid, bytes, start, end } = proposal;
     for (const { link, progress } of this.#receivers) {
@@ -73,17 +73,17 @@ export class LearnerBroadcast implements Broadcast {
   }
 
   checkBacklog(): void {
-    const { host, clock } = this.#options;
+    const { hub, clock } = this.#options;
     let isFull = this.#isOwnDiskBehind();
     for (const { link, progress } of this.#receivers) {
-      if (progress.isBacklogFull(host.turn.nowMs, link.waitingBytes, host.budget.linkQueueBytesMax)) {
+      if (progress.isBacklogFull(hub.turn.nowMs, link.waitingBytes, hub.budget.linkQueueBytesMax)) {
         isFull = true;
       }
     }
     if (isFull) {
       this.#timer ??= clock.setTimer(recheckMs, () => {
         this.#timer = null;
-        host.turn.begin();
+        hub.turn.begin();
         this.checkBacklog();
       });
     } else {
@@ -92,7 +92,7 @@ export class LearnerBroadcast implements Broadcast {
     }
     if (isFull === this.#isBacklogFull) return;
     this.#isBacklogFull = isFull;
-    host.onBacklog(isFull);
+    hub.onBacklog(isFull);
     for (const learner of this.#receivers) {
       if (learner.has(LearnerFeature.backlog)) learner.link.send(PacketType.backlog, isFull ? 1 : 0, null);
     }
@@ -103,7 +103,7 @@ export class LearnerBroadcast implements Broadcast {
    * this disk, but the leader must step down if the queue overflows.
    */
   #isOwnDiskBehind(): boolean {
-    const { database: { log }, host: { budget, turn } } = this.#options;
+    const { database: { log }, hub: { budget, turn } } = this.#options;
     const isQueueLong = log.waitingBytes > budget.logQueueBytesMax / 2;
     if (!isQueueLong || log.durableZxid !== this.#durableZxid) this.#diskActiveMs = turn.nowMs;
     this.#durableZxid = log.durableZxid;

@@ -72,7 +72,7 @@ export class LearnerLink implements QuorumLinkEffects {
 
   onPacket(packet: QuorumPacket): void {
     if (this.#leader.hasEnded) return;
-    this.#protocol.onHeard(this.progress, this.#options.host.turn.nowMs);
+    this.#protocol.onHeard(this.progress, this.#options.hub.turn.nowMs);
     try {
       if (this.progress.phase === "hello") this.#onFirstPacket(packet);
       else this.#onPacketAfterInfo(packet);
@@ -85,14 +85,14 @@ export class LearnerLink implements QuorumLinkEffects {
     const zxid = this.#ackedUpTo;
     if (zxid < 0 || this.#leader.hasEnded) return;
     this.#ackedUpTo = -1;
-    this.progress.onAck(zxid, this.#options.host.turn.nowMs);
+    this.progress.onAck(zxid, this.#options.hub.turn.nowMs);
     this.#leader.role!.onLearnerAck(this.progress.serverId, zxid);
     this.#leader.broadcast.checkBacklog();
   }
 
   onPartOfPacket(): void {
     if (this.progress.phase !== "broadcast") return;
-    const { nowMs } = this.#options.host.turn;
+    const { nowMs } = this.#options.hub.turn;
     this.#protocol.onHeard(this.progress, nowMs);
     this.progress.onProgress(nowMs);
   }
@@ -126,7 +126,7 @@ export class LearnerLink implements QuorumLinkEffects {
         const { zxid } = packet;
         const epoch = packet.data().int();
         this.#options.trace?.({ kind: "ackEpoch", peer: progress.serverId, zxid, epoch });
-        this.#protocol.onAckEpoch(progress, zxid, epoch, this.#options.host.turn.nowMs);
+        this.#protocol.onAckEpoch(progress, zxid, epoch, this.#options.hub.turn.nowMs);
         return this.#leader.countQueuedAcks();
       }
       case PacketType.ack:
@@ -137,7 +137,7 @@ export class LearnerLink implements QuorumLinkEffects {
     }
     switch (packet.type) {
       case PacketType.ping:
-        onActiveSessions(packet, this.#options.host);
+        onActiveSessions(packet, this.#options.hub);
         return this.#protocol.onPong(progress);
       case PacketType.heartbeat:
         progress.heartbeatTimeoutMs = packet.zxid > 0 ? packet.zxid : Infinity;
@@ -146,7 +146,7 @@ export class LearnerLink implements QuorumLinkEffects {
         progress.isSick = packet.zxid === 1;
         return;
       case PacketType.handOver:
-        return this.#options.peer.onLeadershipAsked?.(progress.serverId);
+        return this.#options.host.onLeadershipAsked?.(progress.serverId);
       case PacketType.renew:
         return this.#leader.requests.onRenew(this, packet);
       case PacketType.revalidate:
@@ -161,7 +161,7 @@ export class LearnerLink implements QuorumLinkEffects {
   #onAck(zxid: Zxid): void {
     const { progress, link } = this;
     if (progress.phase === "syncing") {
-      return this.#protocol.onNewLeaderAck(progress, zxid, this.#options.host.turn.nowMs);
+      return this.#protocol.onNewLeaderAck(progress, zxid, this.#options.hub.turn.nowMs);
     }
     if (progress.phase !== "broadcast") {
       return link.close(`it acked 0x${zxidToHex(zxid)} before it was up to date`);
@@ -170,7 +170,7 @@ export class LearnerLink implements QuorumLinkEffects {
       return link.close(`it acked 0x${zxidToHex(zxid)}, which was never proposed`);
     }
     // This is the ack of UPTODATE, or of a part of a large proposal.
-    if (counterOf(zxid) === 0) return progress.onProgress(this.#options.host.turn.nowMs);
+    if (counterOf(zxid) === 0) return progress.onProgress(this.#options.hub.turn.nowMs);
     if (!progress.isObserver) this.#ackedUpTo = Math.max(this.#ackedUpTo, zxid);
   }
 }

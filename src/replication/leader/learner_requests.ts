@@ -50,7 +50,7 @@ export class LearnerRequests {
 
   /** REQUEST: a client's write or sync. @throws {JuteError} */
   onRequest(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void {
-    const sessions = this.#options.host.clients.global;
+    const sessions = this.#options.hub.clients.global;
     const request = decodeForwardedRequest(learner.sessionOwner, packet, sessions, learner.progress.isApache);
     const { code, sessionId, body } = request;
     if (code === OpCode.sync) return this.#onSync(learner, role);
@@ -94,12 +94,12 @@ export class LearnerRequests {
   }
 
   #isOpen(id: SessionId): boolean {
-    return this.#options.host.clients.global.get(id)?.closing === false;
+    return this.#options.hub.clients.global.get(id)?.closing === false;
   }
 
   /** RENEW: the learner needs leases for these sessions. See `SessionLeases`. @throws {JuteError} */
   onRenew(learner: LearnerLink, packet: QuorumPacket): void {
-    const ending = listClosingIds(onActiveSessions(packet, this.#options.host));
+    const ending = listClosingIds(onActiveSessions(packet, this.#options.hub));
     this.#whenConfirmed(learner, () => sendRenewed(learner.link, ending), learner.progress);
   }
 
@@ -164,7 +164,7 @@ export class LearnerRequests {
   ): void {
     const { link, progress } = learner;
     if (link.isClosed) return;
-    const session = this.#options.host.clients.global.get(id);
+    const session = this.#options.hub.clients.global.get(id);
     const isValid = session !== undefined && !session.closing;
     this.#options.logger.debug("A client is resuming its session on another server", {
       session: sessionIdToHex(id),

@@ -22,7 +22,7 @@ const znodeBytes = 76;
  * @param onProgress Another piece of a snapshot, or of many txns, was sent.
  */
 export function sendMissingHistory(
-  { database, host, logger, trace, metrics, peer, membership }: LeaderPeerOptions,
+  { database, hub, logger, trace, metrics, host, membership }: LeaderPeerOptions,
   { link, progress, features }: LearnerLink,
   role: LeaderRole | null,
   newLeaderZxid: Zxid,
@@ -37,13 +37,13 @@ export function sendMissingHistory(
     lastCommitted: role?.lastCommitted ?? database.tree.lastProcessedZxid,
     committedLog: database.committedLog,
     openHistory(zxid) {
-      peer.announceWork?.(Infinity);
+      host.announceWork?.(Infinity);
       return database.openHistory(zxid, (features & LearnerFeature.holdsClients) !== 0);
     },
   };
-  const plan = planSync(state, txns, host.budget.diffBytesMax);
+  const plan = planSync(state, txns, hub.budget.diffBytesMax);
   const isSnapshot = plan.how === "SNAP";
-  progress.onProgress(host.turn.nowMs);
+  progress.onProgress(hub.turn.nowMs);
   progress.isSentSnapshot = isSnapshot;
   // Apache's metrics count a TRUNC as a DIFF.
   (isSnapshot ? metrics.snapshotsSent : metrics.diffsSent).add(1);
@@ -66,7 +66,7 @@ export function sendMissingHistory(
     link.sendTree(cursor, {
       onPiece(bytes) {
         progress.snapshotFraction = Math.min(progress.snapshotFraction + bytes / snapshotBytes(), 1);
-        progress.onProgress(host.turn.nowMs);
+        progress.onProgress(hub.turn.nowMs);
         onProgress();
       },
       onSent() {

@@ -75,7 +75,7 @@ export interface FollowerPeerOptions extends LeaderConnectorOptions, FollowerSyn
   readonly hasVouched?: boolean;
   readonly data?: DataSummary;
   readonly requestNumbers: RequestNumbers;
-  readonly peer: FollowerPeerHost;
+  readonly host: FollowerPeerHost;
   readonly membership: FollowerMembership;
 }
 
@@ -105,8 +105,8 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   constructor(options: FollowerPeerOptions) {
     this.#options = options;
-    const { database, host } = options;
-    this.#heardMs = host.turn.nowMs;
+    const { database, hub } = options;
+    this.#heardMs = hub.turn.nowMs;
     this.#sync = new FollowerSync(options, {
       getLink: () => this.#link!,
       hasEnded: () => this.#hasEnded,
@@ -115,7 +115,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
       onError: (error) => this.#onThrown(error),
     });
     this.#connector = new LeaderConnector(options, {
-      isLeaderRunning: () => options.peer.isLinked(options.leader),
+      isLeaderRunning: () => options.host.isLinked(options.leader),
       onConnected: (socket) => this.#onConnected(socket),
       onFailed: (reason) => this.#end(reason),
     });
@@ -204,7 +204,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   onTimer(nowMs: number): void {
     if (this.#options.database.isChanging) this.#heardMs = nowMs;
     if (this.#hasEnded || nowMs < this.deadlineMs) return;
-    this.#options.peer.onLeaderSilent?.(this.#options.leader);
+    this.#options.host.onLeaderSilent?.(this.#options.leader);
     this.#end(`the leader was silent for ${this.#silenceMsMax} ms`);
   }
 
@@ -220,7 +220,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   sendHeartbeat(): void {
     if (this.#heartbeatTimeoutMs === null || this.#hasEnded || !this.isUpToDate) return;
     this.#hasSentHeartbeat = true;
-    this.#link!.sendNow(PacketType.heartbeat, this.#options.peer.heartbeatTimeoutMs ?? noTimeout);
+    this.#link!.sendNow(PacketType.heartbeat, this.#options.host.heartbeatTimeoutMs ?? noTimeout);
   }
 
   /** Tells the leader when this server's sickness changes, if the leader understands SICK. */
@@ -256,12 +256,12 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   onPacket(packet: QuorumPacket): void {
     if (this.#hasEnded) return;
-    this.#heardMs = this.#options.host.turn.nowMs;
+    this.#heardMs = this.#options.hub.turn.nowMs;
     if (packet.type === PacketType.leaderInfo) {
       const link = this.#link!;
       link.leaderInfo = decodeLeaderInfo(packet);
       link.peerFieldBytesMax = link.leaderInfo?.fieldBytesMax ?? link.peerFieldBytesMax;
-      this.#options.peer.onLeaderInfo?.();
+      this.#options.host.onLeaderInfo?.();
     }
     if (packet.type === PacketType.newLeader) this.#link!.isApache34 = this.#isOfApache34(packet);
     const changesFiles = packet.type === PacketType.trunc || packet.type === PacketType.snap ||
@@ -285,7 +285,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onPartOfPacket(): void {
-    this.#heardMs = this.#options.host.turn.nowMs;
+    this.#heardMs = this.#options.hub.turn.nowMs;
     this.#role?.onPartOfPacket(makeZxid(this.epoch, 0));
   }
 
@@ -298,9 +298,9 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   // LearnerProtocolEffects: the actions that the quorum protocol requests.
 
   sendInfo(acceptedEpoch: number): void {
-    const { self, isObserver, configVersion, host } = this.#options;
+    const { self, isObserver, configVersion, hub } = this.#options;
     const features = LearnerFeature.backlog | LearnerFeature.earlyMoves | (this.#options.features ?? 0) |
-      (host.held.isHolding ? LearnerFeature.holdsClients : 0);
+      (hub.held.isHolding ? LearnerFeature.holdsClients : 0);
     const { fieldBytesMax } = this.#link!;
     this.#link!.write((out) =>
       writeLearnerInfo(
@@ -317,7 +317,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   serve(epoch: number, committedZxid: Zxid): void {
-    const { database, peer, trace, isObserver, leader } = this.#options;
+    const { database, host, trace, isObserver, leader } = this.#options;
     this.#sync.beginServing(epoch, committedZxid);
     this.#role = new LearnerRole({
       ...this.#options,
@@ -327,7 +327,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
       lastZxid: database.tree.lastProcessedZxid,
     });
     trace?.({ kind: "upToDate", epoch, peer: leader });
-    peer.onUpToDate(this.#role, epoch);
+    host.onUpToDate(this.#role, epoch);
   }
 
   onProposal(entry: LoggedEntry): void {
@@ -365,7 +365,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onBacklog(isFull: boolean): void {
-    this.#options.host.onBacklog(isFull);
+    this.#options.hub.onBacklog(isFull);
   }
 
   onHeartbeat(heartbeatTimeoutMs: number): void {
@@ -374,7 +374,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   onHandOver(successor: ServerId): void {
-    this.#options.peer.onHandedOver?.(successor);
+    this.#options.host.onHandedOver?.(successor);
     this.#end(`the leadership is handed over to server ${successor}`);
   }
 
@@ -386,7 +386,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   #markLeaderHeard(): void {
-    const { turn } = this.#options.host;
+    const { turn } = this.#options.hub;
     turn.begin();
     this.#heardMs = turn.nowMs;
   }
@@ -402,12 +402,12 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   #onConnected(socket: Socket): QuorumLink {
-    const { host, trace, leader } = this.#options;
+    const { hub, trace, leader } = this.#options;
     assert(
       this.#link === null && !this.#hasEnded,
       "a follower connects only once, and never after its role has ended",
     );
-    const link = this.#link = new QuorumLink(host, socket, trace);
+    const link = this.#link = new QuorumLink(hub, socket, trace);
     link.peer = leader;
     link.setOwner(this);
     this.#markLeaderHeard();
@@ -419,18 +419,18 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     if (this.#hasEnded) return;
     this.#status = "ended";
     this.#connector.close();
-    this.#options.peer.onFollowingEnded(reason, cause);
+    this.#options.host.onFollowingEnded(reason, cause);
   }
 
   /** An epoch or txn that cannot be written ends the role; data that cannot be read ends the server. */
   #onThrown(error: unknown): void {
     if (error instanceof DiskError) {
       this.#options.database.onSyncFailed(error);
-      this.#options.peer.onDiskFailed(this.#sync.takesSnapshot);
+      this.#options.host.onDiskFailed(this.#sync.takesSnapshot);
       return this.#end(`the disk failed: ${error.message}`);
     }
     if (!(error instanceof RecoveryError) && !(error instanceof CorruptLogError)) throw error;
     this.#end(error.message);
-    this.#options.peer.onFatal(error);
+    this.#options.host.onFatal(error);
   }
 }

@@ -102,7 +102,7 @@ export class FollowerSync implements LearnerSyncEffects {
   constructor(options: FollowerSyncOptions, host: FollowerSyncHost) {
     this.#options = options;
     this.#host = host;
-    this.#delivery = new TxnDelivery(options.host, null);
+    this.#delivery = new TxnDelivery(options.hub, null);
   }
 
   get state(): SyncStateName {
@@ -279,9 +279,9 @@ export class FollowerSync implements LearnerSyncEffects {
   // Synchronization by TRUNC and SNAP.
 
   truncate(zxid: Zxid, { data }: ToldData, then: (isCut: boolean) => void): void {
-    const { host, database, membership } = this.#options;
+    const { hub, database, membership } = this.#options;
     this.#enter({ name: "truncating" });
-    host.held.closeAll("this server must truncate its log");
+    hub.held.closeAll("this server must truncate its log");
     this.#changeFiles<boolean>((done) => database.truncate(zxid, data, done), (isCut) => {
       if (isCut) membership.onTreeLoaded();
       then(isCut);
@@ -298,12 +298,12 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   receiveSnapshot(zxid: Zxid): void {
-    const { database: { tree }, membership, trace, logger, leader, host } = this.#options;
+    const { database: { tree }, membership, trace, logger, leader, hub } = this.#options;
     const file = this.#beginReceiving(zxid);
     trace?.({ kind: "sync", how: "SNAP", zxid, peer: leader });
     this.#host.getLink().expectTree(
       new SnapshotReceiver(
-        new TreeSnapshotLoader(tree, host.fieldBytesMax),
+        new TreeSnapshotLoader(tree, hub.fieldBytesMax),
         (bytes, start, end) => {
           file?.push(bytes, start, end);
           this.#host.onProgress();
@@ -322,8 +322,8 @@ export class FollowerSync implements LearnerSyncEffects {
 
   /** @param zxid Zxid of the leader's tree; null if it sends none. @returns The file for that tree. */
   #beginReceiving(zxid: Zxid | null): ReceivedSnapshot | null {
-    const { host, database } = this.#options;
-    host.held.closeAll("this server needs all data from the leader");
+    const { hub, database } = this.#options;
+    hub.held.closeAll("this server needs all data from the leader");
     database.beginReceiving();
     const file = zxid === null ? null : database.receiveTree(zxid);
     this.#enter({ name: "receiving", file });

@@ -54,7 +54,7 @@ export class LeaderConnector {
   constructor(options: LeaderConnectorOptions, host: LeaderConnectorHost) {
     this.#options = options;
     this.#host = host;
-    this.#beganMs = options.host.turn.nowMs;
+    this.#beganMs = options.hub.turn.nowMs;
   }
 
   start(): void {

@@ -101,16 +101,16 @@ export class LearnerRole implements Role {
   constructor(options: LearnerRoleOptions) {
     this.#options = options;
     this.mode = options.mode;
-    this.sessions = new LearnerSessions(options.host, options.link);
-    this.#applySlices = new ApplySlices(options.host);
+    this.sessions = new LearnerSessions(options.hub, options.link);
+    this.#applySlices = new ApplySlices(options.hub);
     this.#translated = new TranslatedWrites({
       tree: options.tree,
-      turn: options.host.turn,
+      turn: options.hub.turn,
       makePreparation: () => options.makePreparation(options.tree.lastProcessedZxid),
       forward: (...write) => this.#forward(...write),
       sync: (claimant, request) => this.sync(claimant, request),
     });
-    this.#delivery = new TxnDelivery(options.host, this.#translated);
+    this.#delivery = new TxnDelivery(options.hub, this.#translated);
     this.#committed = options.lastZxid;
   }
 
@@ -252,7 +252,7 @@ export class LearnerRole implements Role {
    * @param epochZxid Counter 0 of the epoch. Leaders of every kind take that for no txn.
    */
   onPartOfPacket(epochZxid: Zxid): void {
-    const { nowMs } = this.#options.host.turn;
+    const { nowMs } = this.#options.hub.turn;
     if (this.mode === "observer" || this.#unacked.length > 0 || nowMs - this.#partAckedMs < partAckMs) return;
     this.#partAckedMs = nowMs;
     this.#options.link.send(PacketType.ack, epochZxid, null);
@@ -353,11 +353,11 @@ export class LearnerRole implements Role {
   }
 
   #apply(entry: LoggedEntry): void {
-    const { tree, database, host, trace } = this.#options;
+    const { tree, database, hub, trace } = this.#options;
     const { bytes, start, end, zxid } = entry;
     this.#delivery.apply(entry);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
-    host.workers?.onApplied(zxid, bytes, start, end);
+    hub.workers?.onApplied(zxid, bytes, start, end);
     database.cacheCommittedTxn(entry);
     this.#copies.onApplied(zxid, database.committedLog);
   }

@@ -11,8 +11,8 @@ import type { LearnerRole } from "./learner_role.ts";
 export class MirrorRole extends ReadOnlyRole {
   readonly #learner: LearnerRole;
 
-  constructor(host: Pick<ClientHub, "clients">, learner: LearnerRole) {
-    super(host);
+  constructor(hub: Pick<ClientHub, "clients">, learner: LearnerRole) {
+    super(hub);
     this.#learner = learner;
   }
 

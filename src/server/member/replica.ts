@@ -238,8 +238,8 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
       clock: core.world.clock,
       metrics: core.metrics,
       logger: core.world.logger,
-      host: core.hub,
-      peer: this,
+      hub: core.hub,
+      host: this,
       membership: this.reconfiguration,
       trace: core.world.trace,
     };

@@ -32,7 +32,7 @@ class Follower {
     const { core: { database, hub, metrics } } = this.server = this.group.server(2, disk);
     disk.defers = "all";
     const link = { leaderInfo: null, hold() {}, release() {}, send: () => this.acks++ };
-    const world = { database, host: hub, metrics, clock: this.group.clock, logger: silentLogger };
+    const world = { database, hub, metrics, clock: this.group.clock, logger: silentLogger };
     const parts = { ...world, leader: 1, isObserver: false, isLogged: true, membership: this.server };
     this.sync = new FollowerSync(parts as unknown as FollowerSyncOptions, {
       getLink: () => link as unknown as QuorumLink,
