@@ -15,10 +15,10 @@ import { makeMetricsAgingTask, PeriodicTasks } from "../server/periodic/periodic
 import type { WordRelay } from "../serving/word_answers.ts";
 import {
   type FollowerMembership,
-  FollowerPeer,
-  type FollowerPeerHost,
-  type FollowerPeerOptions,
-} from "../replication/learner/follower_peer.ts";
+  LearnerPeer,
+  type LearnerPeerHost,
+  type LearnerPeerOptions,
+} from "../replication/learner/learner_peer.ts";
 import type { LearnerRole } from "../replication/learner/learner_role.ts";
 import type { ServerEnvironment } from "../server/environment.ts";
 import { ServerCore } from "../server/server_core.ts";
@@ -50,7 +50,7 @@ const tickMsMin = 1000;
  * - All processes listen on the same port, and the operating system spreads the clients over them.
  * - It listens only while it is up to date. Otherwise clients reach the other processes.
  */
-export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordRelay {
+export class WorkerServer implements LearnerPeerHost, FollowerMembership, WordRelay {
   /** Resolves if the worker fails and the process must end. Never rejects. */
   readonly failed: Promise<Error>;
   readonly #index: number;
@@ -264,10 +264,10 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
 }
 
 /** Follows the main process as a learner, and also handles the worker-only packets of worker_packet.ts. */
-class ObservingMain extends FollowerPeer {
+class ObservingMain extends LearnerPeer {
   readonly #onWorkerPacket: (packet: QuorumPacket) => void;
 
-  constructor(options: FollowerPeerOptions, onWorkerPacket: (packet: QuorumPacket) => void) {
+  constructor(options: LearnerPeerOptions, onWorkerPacket: (packet: QuorumPacket) => void) {
     super(options);
     this.#onWorkerPacket = onWorkerPacket;
   }

@@ -16,9 +16,9 @@ import { type Quorum, type ServerId, votesInAny } from "../../src/quorum/quorum.
 import { QuorumLink } from "../../src/replication/quorum_link.ts";
 import {
   type FollowerMembership,
-  FollowerPeer,
-  type FollowerPeerHost,
-} from "../../src/replication/learner/follower_peer.ts";
+  LearnerPeer,
+  type LearnerPeerHost,
+} from "../../src/replication/learner/learner_peer.ts";
 import type { LeaderRole } from "../../src/replication/leader/leader_role.ts";
 import { LeaderPeer } from "../../src/replication/leader/leader_peer.ts";
 import type { LeaderMembership, LeaderPeerHost } from "../../src/replication/leader/leader_peer_options.ts";
@@ -88,7 +88,7 @@ export class PeerGroup extends World {
 }
 
 /** One server. */
-export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPeerHost, FollowerMembership {
+export class PeerServer implements LeaderPeerHost, LeaderMembership, LearnerPeerHost, FollowerMembership {
   readonly id: ServerId;
   readonly disk: MemoryDisk;
   readonly core: ServerCore;
@@ -100,7 +100,7 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
   trace: TraceEvent[] = [];
   linked = false;
   takesLeaderForApache = false;
-  peer: LeaderPeer | FollowerPeer | null = null;
+  peer: LeaderPeer | LearnerPeer | null = null;
   role: LeaderRole | LearnerRole | null = null;
   readonly #group: PeerGroup;
 
@@ -176,10 +176,10 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
   }
 
   /** Begins to follow that server. @param otherPorts Quorum ports that are tried before the right one. */
-  follow(leader: ServerId, wantsSnapshot = false, otherPorts: readonly number[] = []): FollowerPeer {
+  follow(leader: ServerId, wantsSnapshot = false, otherPorts: readonly number[] = []): LearnerPeer {
     const { core } = this;
     core.hub.turn.begin();
-    const following = this.peer = new FollowerPeer({
+    const following = this.peer = new LearnerPeer({
       ...this.#shared(),
       leader,
       isObserver: false,

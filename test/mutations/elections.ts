@@ -2,7 +2,7 @@ import type { Mutation } from "./mutation.ts";
 
 const held = "src/serving/held_connections.ts";
 const followerSync = "src/replication/learner/follower_sync.ts";
-const followerPeer = "src/replication/learner/follower_peer.ts";
+const followerPeer = "src/replication/learner/learner_peer.ts";
 
 /** Clients that stay through a change of leader, hand-overs, and silent leaders. */
 export const elections: readonly Mutation[] = [
@@ -25,7 +25,7 @@ export const elections: readonly Mutation[] = [
     file: followerPeer,
     from: 'if (leaderHasFeature(this.#link?.leaderInfo, "handOver")) return {',
     to: "return {",
-    noticedBy: ["test/unit/replication/follower_peer_test.ts"],
+    noticedBy: ["test/unit/replication/learner_peer_test.ts"],
   },
   {
     bug: "clients are kept although an epoch was missed",

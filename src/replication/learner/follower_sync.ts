@@ -63,7 +63,7 @@ export interface FollowerSyncOptions extends PeerOptions {
   };
 }
 
-/** What a {@link FollowerSync} asks of its `FollowerPeer`. */
+/** What a {@link FollowerSync} asks of its `LearnerPeer`. */
 export interface FollowerSyncHost {
   /** Called only after the leader has sent a packet. */
   getLink(): QuorumLink;
@@ -139,7 +139,7 @@ export class FollowerSync implements LearnerSyncEffects {
     if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });
   }
 
-  /** See `FollowerPeer.joinWithoutDisk`. */
+  /** See `LearnerPeer.joinWithoutDisk`. */
   stopWaitingForDisk(): void {
     const steps = this.#waiting;
     if (steps === "without disk") return;

@@ -36,7 +36,7 @@ export type Effect =
   | { readonly kind: "set eligibility"; readonly ineligible: IneligibleReason | null }
   | { readonly kind: "join elected" }
   | { readonly kind: "join designated"; readonly designated: DesignatedLeader }
-  /** See `FollowerPeer.joinWithoutDisk`. */
+  /** See `LearnerPeer.joinWithoutDisk`. */
   | { readonly kind: "stop waiting for disk" }
   /** Tells the leader whether this server is sick. The leader prefers a healthy successor. */
   | { readonly kind: "tell health"; readonly isSick: boolean }

@@ -14,7 +14,7 @@ import { formatZxidOrNone, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { formatMembership, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { ElectionBackoff } from "./election_backoff.ts";
-import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
+import { LearnerPeer } from "../../replication/learner/learner_peer.ts";
 import { LeaderPeer } from "../../replication/leader/leader_peer.ts";
 import type { LeaderPeerHost } from "../../replication/leader/leader_peer_options.ts";
 import type { LeaderRole } from "../../replication/leader/leader_role.ts";
@@ -362,13 +362,13 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     return leader;
   }
 
-  #makeFollower(leader: ServerId, state: PeerState, runsZoon: boolean): FollowerPeer {
+  #makeFollower(leader: ServerId, state: PeerState, runsZoon: boolean): LearnerPeer {
     const { learnerParts, options: { self, ensemble } } = this;
     const { hasVouched, withholdsData, demand } = this.#election;
     const isObserver = state === "OBSERVING";
     const isLogged = !this.#isObserver || !isObserver || ensemble.observerSync;
     const hasHeartbeats = ensemble.silentLeaderMs > 0;
-    return new FollowerPeer({
+    return new LearnerPeer({
       ...learnerParts,
       leader,
       isObserver,

@@ -5,7 +5,7 @@ import { timeouts } from "../../base/timeouts.ts";
 import { type LeaveCause, snapshotOnlyFlag } from "../../consensus/learner_protocol.ts";
 import { type EnsembleMember, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
+import { LearnerPeer } from "../../replication/learner/learner_peer.ts";
 import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MirrorRole } from "../../replication/learner/mirror_role.ts";
 import { Replica, type ScheduledEnd } from "./replica.ts";
@@ -24,7 +24,7 @@ const answerLimitTicks = 2;
  * It counts in no quorum. It has no election port and connects to none, so it never votes. No member has a
  * negative id as it has, so no leader counts its acks.
  */
-export class Mirror extends Replica<FollowerPeer> {
+export class Mirror extends Replica<LearnerPeer> {
   readonly isObserving = true;
   readonly leader = null;
   readonly ports = null;
@@ -78,7 +78,7 @@ export class Mirror extends Replica<FollowerPeer> {
   }
 
   /** @param peer The connection to the leader; null while there is none. */
-  #readProgress(peer: FollowerPeer | null): MirrorStatus {
+  #readProgress(peer: LearnerPeer | null): MirrorStatus {
     const { tree, world: { clock } } = this.core;
     const behindMs = this.#followedMs === undefined ? undefined : clock.monotonicMs() - this.#followedMs;
     if (peer === null) return { phase: "looking", behindMs, problem: this.#problem };
@@ -111,7 +111,7 @@ export class Mirror extends Replica<FollowerPeer> {
     this.#voter = voter;
     // Read the clock now: the connect timeout is measured from this event-loop turn.
     core.hub.turn.begin();
-    const peer = this.peer = new FollowerPeer({
+    const peer = this.peer = new LearnerPeer({
       ...this.learnerParts,
       leader: voter.id,
       isObserver: true,
@@ -236,7 +236,7 @@ export class Mirror extends Replica<FollowerPeer> {
   }
 
   /** Leaves a leader that is silent for too long. */
-  #watchLeaderSilence(peer: FollowerPeer): void {
+  #watchLeaderSilence(peer: LearnerPeer): void {
     const { hub, world: { clock } } = this.core;
     const dueMs = peer.deadlineMs;
     if (dueMs === Infinity) return;

@@ -13,7 +13,7 @@ import {
   votersOf,
 } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { FollowerMembership } from "../../replication/learner/follower_peer.ts";
+import type { FollowerMembership } from "../../replication/learner/learner_peer.ts";
 import type { LeaderPeer } from "../../replication/leader/leader_peer.ts";
 import type { LeaderMembership } from "../../replication/leader/leader_peer_options.ts";
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";

@@ -9,7 +9,7 @@ import { untrustedZxid } from "../../consensus/vote.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { LeaderPeer } from "../../replication/leader/leader_peer.ts";
-import { FollowerPeer, type FollowerPeerHost } from "../../replication/learner/follower_peer.ts";
+import { LearnerPeer, type LearnerPeerHost } from "../../replication/learner/learner_peer.ts";
 import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Recovered } from "../../storage/database.ts";
@@ -37,8 +37,8 @@ export interface ScheduledEnd {
 }
 
 /** What a member and a mirror have in common: a copy of the data that follows a leader. */
-export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPeer | FollowerPeer>
-  implements FollowerPeerHost {
+export abstract class Replica<Peer extends LeaderPeer | LearnerPeer = LeaderPeer | LearnerPeer>
+  implements LearnerPeerHost {
   abstract readonly status: EnsembleStatus;
   /** Id of the current leader, which may be this server. */
   abstract readonly leaderId: ServerId;
@@ -103,8 +103,8 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   onTurnEnd(): void {}
 
   /** This server as follower or observer; null if it is neither. */
-  get learner(): FollowerPeer | null {
-    return this.peer instanceof FollowerPeer ? this.peer : null;
+  get learner(): LearnerPeer | null {
+    return this.peer instanceof LearnerPeer ? this.peer : null;
   }
 
   get isDiskQueueFull(): boolean {

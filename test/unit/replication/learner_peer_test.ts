@@ -4,7 +4,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import { LeaderFeature } from "../../../src/protocol/peer_features.ts";
 import { encodeLeaderInfo, PacketType, writePacket } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import type { FollowerPeer } from "../../../src/replication/learner/follower_peer.ts";
+import type { LearnerPeer } from "../../../src/replication/learner/learner_peer.ts";
 import { dirs } from "../../kit/log_files.ts";
 import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/peer_group.ts";
 import { packetsIn } from "../../kit/zab.ts";
@@ -64,7 +64,7 @@ describe("a follower", () => {
 
   test("may hold its clients only after a leader that marks moves of sessions", async () => {
     const { group, follower } = await ensemble();
-    const peer = follower.peer as FollowerPeer;
+    const peer = follower.peer as LearnerPeer;
     expect(peer.hold).toEqual({ heardMs: group.clock.nowMs });
     const out = new JuteWriter();
     writePacket(

@@ -27,8 +27,8 @@ import { FollowerSync, type FollowerSyncOptions } from "./follower_sync.ts";
 import { LeaderConnector, type LeaderConnectorOptions } from "./leader_connector.ts";
 import { LearnerRole } from "./learner_role.ts";
 
-/** What a {@link FollowerPeer} asks of the server around it. */
-export interface FollowerPeerHost {
+/** What a {@link LearnerPeer} asks of the server around it. */
+export interface LearnerPeerHost {
   /** Called when the other server answers with LEADERINFO. The leader's data follows. */
   onLeaderInfo?(): void;
   /** This server is up to date: clients are served from now on. */
@@ -63,7 +63,7 @@ export interface FollowerMembership {
   onActivate(zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void;
 }
 
-export interface FollowerPeerOptions extends LeaderConnectorOptions, FollowerSyncOptions {
+export interface LearnerPeerOptions extends LeaderConnectorOptions, FollowerSyncOptions {
   /**
    * Asks for a snapshot instead of the txns that are missing here, because the data of this server cannot be
    * used.
@@ -75,7 +75,7 @@ export interface FollowerPeerOptions extends LeaderConnectorOptions, FollowerSyn
   readonly hasVouched?: boolean;
   readonly data?: DataSummary;
   readonly requestNumbers: RequestNumbers;
-  readonly host: FollowerPeerHost;
+  readonly host: LearnerPeerHost;
   readonly membership: FollowerMembership;
 }
 
@@ -84,8 +84,8 @@ export interface FollowerPeerOptions extends LeaderConnectorOptions, FollowerSyn
  * and then passes packets to its {@link LearnerRole}. The rules of the quorum protocol are in
  * {@link LearnerProtocol}.
  */
-export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
-  readonly #options: FollowerPeerOptions;
+export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
+  readonly #options: LearnerPeerOptions;
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
   readonly #sync: FollowerSync;
@@ -103,7 +103,7 @@ export class FollowerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   /** When the leader was last heard from, in monotonic ms. */
   #heardMs: number;
 
-  constructor(options: FollowerPeerOptions) {
+  constructor(options: LearnerPeerOptions) {
     this.#options = options;
     const { database, hub } = options;
     this.#heardMs = hub.turn.nowMs;
