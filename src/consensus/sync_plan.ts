@@ -23,7 +23,7 @@ export interface SyncPlan {
 }
 
 /** Reads the txn log on disk, in order. */
-export interface HistoryReader {
+export interface CatchUpLog {
   /** @returns The next entry, valid until the next call; null at the end or after an error. */
   next(): LoggedEntry | null;
   /**
@@ -51,7 +51,7 @@ export interface SyncState {
    * Opens the log on disk at `zxid` or the first entry after it. Null if a snapshot would be smaller
    * (`snapshotSizeFactor`).
    */
-  openHistory(zxid: Zxid): HistoryReader | null;
+  openCatchUpLog(zxid: Zxid): CatchUpLog | null;
 }
 
 /**
@@ -88,7 +88,7 @@ function planWithoutSnapshot(state: SyncState, queue: JuteWriter, bytesMax: numb
   }
   const walk = new Walk(state, max, queue, bytesMax);
   if (learnerZxid >= 0 && learnerZxid === committedLog.base) walk.startAtLearnerZxid(learnerZxid);
-  if (walk.last < 0 && learnerZxid < min) walkHistory(state, walk, min);
+  if (walk.last < 0 && learnerZxid < min) walkCatchUpLog(state, walk, min);
   if (walk.last >= 0 || (learnerZxid >= min && learnerZxid <= max)) walkCommitted(committedLog, count, walk);
   return walk.end();
 }
@@ -104,30 +104,30 @@ function walkCommitted(committedLog: CommittedLog, count: number, walk: Walk): v
 }
 
 /** Walks over the txns on disk that are older than those in memory. */
-function walkHistory(state: SyncState, walk: Walk, min: Zxid): void {
-  const history = state.openHistory(state.learnerZxid);
-  if (history === null) {
+function walkCatchUpLog(state: SyncState, walk: Walk, min: Zxid): void {
+  const log = state.openCatchUpLog(state.learnerZxid);
+  if (log === null) {
     walk.needsSnapshot = true;
     return;
   }
   try {
-    for (let entry = history.next(); entry !== null && !walk.needsSnapshot; entry = history.next()) {
+    for (let entry = log.next(); entry !== null && !walk.needsSnapshot; entry = log.next()) {
       // Later txns on disk are not committed yet.
       if (entry.zxid > state.lastCommitted) break;
       // Log files may overlap.
       if (walk.last >= entry.zxid) continue;
       if (walk.last < 0 && entry.zxid > state.learnerZxid) {
         // The log on disk starts after the learner's zxid, so the txns in between are unknown.
-        if (history.before < 0) walk.needsSnapshot = true;
-        else if (history.before === state.learnerZxid) walk.startAtLearnerZxid(history.before);
-        else walk.setPrecedingZxid(history.before);
+        if (log.before < 0) walk.needsSnapshot = true;
+        else if (log.before === state.learnerZxid) walk.startAtLearnerZxid(log.before);
+        else walk.setPrecedingZxid(log.before);
       }
       if (!walk.needsSnapshot) walk.onEntry(entry);
       if (entry.zxid >= min) break;
     }
-    if (history.isBroken) walk.needsSnapshot = true;
+    if (log.isBroken) walk.needsSnapshot = true;
   } finally {
-    history.close();
+    log.close();
   }
 }
 

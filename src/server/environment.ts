@@ -45,7 +45,7 @@ export interface WorkerSupport {
       "apacheFieldBytesMax" | "budget" | "clients" | "fieldBytesMax" | "turn" | "words"
     >;
     readonly tree: DataTree;
-    readonly database: Pick<Database, "committedLog" | "openHistory">;
+    readonly database: Pick<Database, "committedLog" | "openCatchUpLog">;
     readonly clock: Clock;
     readonly logger: Logger;
     readonly tickMs: number;

@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { CommittedLog, type LoggedEntry } from "../consensus/committed_log.ts";
 import { cutHistoryAt, type HistoryUpTo } from "../consensus/history.ts";
-import type { HistoryReader } from "../consensus/sync_plan.ts";
+import type { CatchUpLog } from "../consensus/sync_plan.ts";
 import { untrustedZxid } from "../consensus/vote.ts";
 import type { DataSummary, History } from "../protocol/data_summary.ts";
 import { txnHeaderBytes } from "../protocol/txn.ts";
@@ -16,7 +16,7 @@ import { NoDatabaseError, RecoveryError } from "./errors.ts";
 import { computeFingerprint } from "./recovery/history_file.ts";
 import { inspect, readSmallFiles, summarizeData } from "./recovery/inspect.ts";
 import { type Compression, listByZxid } from "./file_names.ts";
-import { openHistory } from "./log/log_history.ts";
+import { openCatchUpLog } from "./log/catch_up_log.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
 import { fsyncDataDirectory, prepareDataDirectory, removeInitializeFiles } from "./recovery/prepare.ts";
@@ -570,14 +570,14 @@ export class Database {
     this.#queueTruncOrSnap((old) => this.#truncAndSnap.replace(old, leader), done);
   }
 
-  /** See {@link openHistory}. @param isPreferred Use the log even if a snapshot would be smaller. */
-  openHistory(zxid: Zxid, isPreferred = false): HistoryReader | null {
+  /** See {@link openCatchUpLog}. @param isPreferred Use the log even if a snapshot would be smaller. */
+  openCatchUpLog(zxid: Zxid, isPreferred = false): CatchUpLog | null {
     const { config: { storage }, disk, dirs, logger } = this.#options;
     // Reading the log from a stalled disk would block the event loop. A snapshot is sent from memory.
     if (this.#options.isDiskStalled?.()) return null;
     const { logPreallocateBytes: preallocBytes } = storage;
     const snapshotSizeFactor = storage.snapshotSizeFactor * (isPreferred ? Infinity : 1);
-    return openHistory({ disk, dirs, logger, snapshotSizeFactor, preallocBytes }, zxid);
+    return openCatchUpLog({ disk, dirs, logger, snapshotSizeFactor, preallocBytes }, zxid);
   }
 
   /**

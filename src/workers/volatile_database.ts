@@ -46,7 +46,7 @@ export class VolatileDatabase extends Database {
     done(null);
   }
 
-  override openHistory(): null {
+  override openCatchUpLog(): null {
     return null;
   }
 }

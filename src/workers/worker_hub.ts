@@ -227,7 +227,7 @@ export class WorkerHub implements ServerWorkers {
       canTruncate: false,
       lastCommitted: tree.lastProcessedZxid,
       committedLog: database.committedLog,
-      openHistory: (zxid) => worker.holdsClients ? database.openHistory(zxid, true) : null,
+      openCatchUpLog: (zxid) => worker.holdsClients ? database.openCatchUpLog(zxid, true) : null,
     };
     const plan = planSync(state, queue, hub.budget.diffBytesMax);
     worker.phase = "syncing";

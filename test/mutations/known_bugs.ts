@@ -29,7 +29,7 @@ export const knownBugs: readonly Mutation[] = [
   },
   {
     bug: "a learner is synchronized across a hole between two epochs of the log (2846)",
-    file: "src/storage/log/log_history.ts",
+    file: "src/storage/log/catch_up_log.ts",
     from: "    if (gapEnd > this.#learnerZxid ||",
     to: "    if (gapEnd < -1 ||",
     noticedBy: ["test/unit/storage/database_test.ts#ends at a gap"],

@@ -18,7 +18,7 @@ export const storage: readonly Mutation[] = [
   },
   {
     bug: "a learner whose last txn lies in a deleted log is truncated, and never gets that log's txns",
-    file: "src/storage/log/log_history.ts",
+    file: "src/storage/log/catch_up_log.ts",
     from: " || (zxid > this.#learnerZxid && lacksTxns(before, reader))",
     to: "",
     noticedBy: ["test/unit/storage/needed_files_test.ts"],
@@ -192,7 +192,7 @@ export const storage: readonly Mutation[] = [
   },
   {
     bug: "a DIFF is read from a log although the snapshot that shows its gap may be purged",
-    file: "src/storage/log/log_history.ts",
+    file: "src/storage/log/catch_up_log.ts",
     from: "snapshots.length === 0 || snapshots[0].zxid > zxid",
     to: "snapshots.length === 0",
     noticedBy: ["test/unit/storage/database_test.ts"],

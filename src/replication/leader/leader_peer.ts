@@ -22,7 +22,7 @@ import type { Learners } from "./leader_role_options.ts";
 import { LearnerBroadcast } from "./learner_broadcast.ts";
 import { LearnerLink } from "./learner_link.ts";
 import { LearnerRequests } from "./learner_requests.ts";
-import { sendMissingHistory } from "./learner_sync.ts";
+import { sendMissingTxns } from "./learner_sync.ts";
 import { dropSlowNonMembers } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 
@@ -323,7 +323,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     const learner = this.#learners.get(progress.link);
     if (learner === undefined) return;
     const onProgress = () => this.#protocol.onHeard(progress, this.#options.hub.turn.nowMs);
-    sendMissingHistory(this.#options, learner, this.role, makeZxid(this.epoch, 0), onProgress);
+    sendMissingTxns(this.#options, learner, this.role, makeZxid(this.epoch, 0), onProgress);
     learner.syncedUpTo = this.role?.lastCommitted ?? makeZxid(this.epoch, 0);
     this.broadcast.add(learner);
   }

@@ -21,7 +21,7 @@ const znodeBytes = 76;
  * @param role Null while no quorum follows yet: then nothing is proposed.
  * @param onProgress Another piece of a snapshot, or of many txns, was sent.
  */
-export function sendMissingHistory(
+export function sendMissingTxns(
   { database, hub, logger, trace, metrics, host, membership }: LeaderPeerOptions,
   { link, progress, features }: LearnerLink,
   role: LeaderRole | null,
@@ -36,9 +36,9 @@ export function sendMissingHistory(
     txnBytesMax: progress.isApache ? undefined : link.peerFieldBytesMax,
     lastCommitted: role?.lastCommitted ?? database.tree.lastProcessedZxid,
     committedLog: database.committedLog,
-    openHistory(zxid) {
+    openCatchUpLog(zxid) {
       host.announceWork?.(Infinity);
-      return database.openHistory(zxid, (features & LearnerFeature.holdsClients) !== 0);
+      return database.openCatchUpLog(zxid, (features & LearnerFeature.holdsClients) !== 0);
     },
   };
   const plan = planSync(state, txns, hub.budget.diffBytesMax);

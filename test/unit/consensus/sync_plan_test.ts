@@ -4,13 +4,13 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import { PacketType } from "../../../src/protocol/quorum_packet.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { CommittedLog } from "../../../src/consensus/committed_log.ts";
-import { type HistoryReader, planSync, type SyncState } from "../../../src/consensus/sync_plan.ts";
+import { type CatchUpLog, planSync, type SyncState } from "../../../src/consensus/sync_plan.ts";
 import { option, packetsIn, plain, show, showPacket, txn, zxid, zxids } from "../../kit/zab.ts";
 import { runScript } from "./script.ts";
 import { slowTest } from "../../kit/quick_run.ts";
 
 /** A log on disk. */
-class History implements HistoryReader {
+class DiskLog implements CatchUpLog {
   before: Zxid = -1;
   isBroken = false;
   isClosed = false;
@@ -50,15 +50,15 @@ test("a leader synchronizes learners as sync_plan.txt says", () => {
 
   const plan = (learnerZxid: Zxid, canTruncate: boolean): string[] => {
     const seen: string[] = [];
-    let opened: History | null = null;
+    let opened: DiskLog | null = null;
     const state: SyncState = {
       learnerZxid,
       canTruncate,
       lastCommitted,
       committedLog,
-      openHistory: (from) => {
+      openCatchUpLog: (from) => {
         seen.push("(reads the disk)");
-        return disk === null ? null : opened = new History(disk.zxids, from, disk.brokenAt, disk.holeEnd);
+        return disk === null ? null : opened = new DiskLog(disk.zxids, from, disk.brokenAt, disk.holeEnd);
       },
     };
     const queue = new JuteWriter(16);
@@ -66,7 +66,7 @@ test("a leader synchronizes learners as sync_plan.txt says", () => {
     const before = queue.copy();
     const { how, zxid, queuedUpTo } = planSync(state, queue);
     expect([...queue.view().subarray(0, before.length)]).toEqual([...before]);
-    expect((opened as History | null)?.isClosed ?? true).toBe(true);
+    expect((opened as DiskLog | null)?.isClosed ?? true).toBe(true);
     seen.push(`${how} ${show(zxid)}`);
     const packets = packetsIn(queue.view().slice(before.length));
     for (const packet of packets) {
@@ -129,7 +129,7 @@ slowTest("a learner that lacks more than fits into one DIFF gets a snapshot", ()
         canTruncate: true,
         lastCommitted: committedLog.max,
         committedLog,
-        openHistory: () => null,
+        openCatchUpLog: () => null,
       },
       queue,
       64 * entry.length,

@@ -737,7 +737,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
       canTruncate: true,
       lastCommitted: tree.lastProcessedZxid,
       committedLog: database.committedLog,
-      openHistory: (zxid) => database.openHistory(zxid),
+      openCatchUpLog: (zxid) => database.openCatchUpLog(zxid),
     }, queue);
     if (plan.how === "SNAP") return;
     const log = held.filter((zxid) => plan.how === "DIFF" || zxid <= plan.zxid);
@@ -752,7 +752,7 @@ describe("the log on disk, for a learner", () => {
   const all = zxids(["1.1-1.9"]);
 
   const read = (open: OpenDatabase, from: string): string[] | null => {
-    const history = open.database.openHistory(zxid(from));
+    const history = open.database.openCatchUpLog(zxid(from));
     if (history === null) return null;
     const seen: string[] = [];
     for (let entry = history.next(); entry !== null; entry = history.next()) {

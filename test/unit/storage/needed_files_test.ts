@@ -402,7 +402,7 @@ test("a follower from before the gap, or from within it, gets a snapshot", () =>
       canTruncate: true,
       lastCommitted: tree.lastProcessedZxid,
       committedLog: database.committedLog,
-      openHistory: (from) => database.openHistory(from, true),
+      openCatchUpLog: (from) => database.openCatchUpLog(from, true),
     }, new JuteWriter()).how;
   expect(zxids(["1.2-1.5", "2.1"]).map(planFor)).toEqual(["SNAP", "SNAP", "SNAP", "SNAP", "DIFF"]);
 });

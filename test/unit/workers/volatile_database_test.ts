@@ -43,7 +43,7 @@ test("a worker's database keeps epochs in memory, knows when it needs a snapshot
   database.replaceWithLeaderTree(null, (error) => expect(error).toBeNull());
   expect(finish<boolean>(disk, (done) => database.truncate(1, undefined, done))).toBe(false);
   expect(database.needsTree).toBe(true);
-  expect(database.openHistory()).toBeNull();
+  expect(database.openCatchUpLog()).toBeNull();
   database.log.onTurnEnd();
   database.log.flush();
   database.close(() => {});

@@ -1,15 +1,15 @@
 import { DiskError } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
-import type { HistoryReader } from "../../consensus/sync_plan.ts";
+import type { CatchUpLog } from "../../consensus/sync_plan.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { CorruptLogError } from "../errors.ts";
 import { listByZxid } from "../file_names.ts";
 import { lacksTxns, LogReader, sumLogBytesFrom } from "./log_reader.ts";
 
-/** What {@link openHistory} needs. */
-export interface HistoryOptions extends DataFiles {
+/** What {@link openCatchUpLog} needs. */
+export interface CatchUpLogOptions extends DataFiles {
   /**
    * Use the log only if `size of the log <= snapshotSizeFactor * size of the newest snapshot`. Less than 0:
    * never.
@@ -29,7 +29,7 @@ export interface HistoryOptions extends DataFiles {
  * @returns Null if the learner should get a snapshot: it is smaller, the log cannot be read, or gaps cannot
  *   be recognised as older snapshots were purged.
  */
-export function openHistory(options: HistoryOptions, zxid: Zxid): HistoryReader | null {
+export function openCatchUpLog(options: CatchUpLogOptions, zxid: Zxid): CatchUpLog | null {
   const { disk, dirs, logger, snapshotSizeFactor, preallocBytes } = options;
   if (snapshotSizeFactor < 0 || zxid < 0) return null;
   try {
@@ -38,7 +38,7 @@ export function openHistory(options: HistoryOptions, zxid: Zxid): HistoryReader 
     const bytesMax = disk.sizeOf(snapshots.at(-1)!.path) * snapshotSizeFactor;
     if (bytesMax > 0 && sumLogBytesFrom(disk, dirs.logs, zxid) > bytesMax + preallocBytes) return null;
     const reader = new LogReader({ disk, directory: dirs.logs, fromZxid: zxid, logger });
-    return new LogHistory(reader, zxid, snapshots.map((snapshot) => snapshot.zxid), logger);
+    return new DiskCatchUpLog(reader, zxid, snapshots.map((snapshot) => snapshot.zxid), logger);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     logger.warn("The txn log cannot be read, so the learner gets a snapshot instead", {
@@ -48,7 +48,7 @@ export function openHistory(options: HistoryOptions, zxid: Zxid): HistoryReader 
   }
 }
 
-class LogHistory implements HistoryReader {
+class DiskCatchUpLog implements CatchUpLog {
   isBroken = false;
   before: Zxid = -1;
   readonly #reader: LogReader;
