@@ -120,7 +120,7 @@ export class Database {
       withLastZxid: storage.serializeLastProcessedZxid,
       schedule: (work) => steps.run(work),
       whenLogged: (onEnd) => {
-        if (this.log.isBusy && tree.lastProcessedZxid > this.log.durableZxid) this.log.add({ onEnd });
+        if (this.log.isBusy && tree.lastProcessedZxid > this.log.loggedZxid) this.log.add({ onEnd });
         else onEnd(null);
       },
       onWritten: (snapshot) => this.#needed.onSnapshot(snapshot),
@@ -131,7 +131,7 @@ export class Database {
     this.#epochs = new EpochRecord(options);
     const history = this.#history = new HistoryRecord(options, {
       findCommittedZxid: () =>
-        this.#use.name === "serving" ? Math.min(tree.lastProcessedZxid, this.log.durableZxid) : 0,
+        this.#use.name === "serving" ? Math.min(tree.lastProcessedZxid, this.log.loggedZxid) : 0,
       isEpochPlanned: () => this.#epochs.hasPlans,
     });
     this.log = new ServerLog(options, {
@@ -174,7 +174,7 @@ export class Database {
       findSnapshotZxidMax: () =>
         Math.max(tree.lastProcessedZxid, this.log.lastZxid, makeZxid(this.currentEpoch, 0)),
     });
-    this.survey = new FileSurvey(options, () => this.log.durableZxid, this.#needed);
+    this.survey = new FileSurvey(options, () => this.log.loggedZxid, this.#needed);
   }
 
   /** The epoch in which this server last followed or led. */
@@ -229,8 +229,8 @@ export class Database {
 
   /** True if the tree contains txns that are not yet durable on this server. */
   get isTreeAhead(): boolean {
-    const { lastZxid, durableZxid } = this.log;
-    return durableZxid < Math.min(lastZxid, this.tree.lastProcessedZxid);
+    const { lastZxid, loggedZxid } = this.log;
+    return loggedZxid < Math.min(lastZxid, this.tree.lastProcessedZxid);
   }
 
   /**
@@ -363,7 +363,7 @@ export class Database {
 
   /** The newest txn that survives a power cut; 0 without fsyncs. */
   get #fsyncedZxid(): Zxid {
-    return this.#options.config.storage.forceSync ? Math.max(0, this.log.durableZxid) : 0;
+    return this.#options.config.storage.forceSync ? Math.max(0, this.log.loggedZxid) : 0;
   }
 
   /**
@@ -457,7 +457,7 @@ export class Database {
     assert(this.#use.name === "idle", "the data must be loaded and idle when serving begins");
     const zxid = this.tree.lastProcessedZxid;
     if (counterOf(zxid) === 0) this.#history.onEpoch(epochOf(zxid), this.#lastZxid, null);
-    assert(this.log.durableZxid <= zxid, "all logged txns are applied when serving begins");
+    assert(this.log.loggedZxid <= zxid, "all logged txns are applied when serving begins");
     this.#use = { name: "serving" };
     this.#syncError = null;
     this.#epochs.unstage();

@@ -28,24 +28,24 @@ export class FileSurvey {
   readonly #queue: DiskQueue;
   #files = 0;
   #lastMs = -Infinity;
-  readonly #durableZxid: () => Zxid;
+  readonly #loggedZxid: () => Zxid;
   #lastZxid: Zxid = -1;
   readonly #needed: Pick<NeededFiles, "look" | "hasMissing">;
 
   constructor(
     { disk, dirs }: DataFiles,
-    durableZxid: () => Zxid,
+    loggedZxid: () => Zxid,
     needed: Pick<NeededFiles, "look" | "hasMissing">,
   ) {
     this.#needed = needed;
-    this.#durableZxid = durableZxid;
+    this.#loggedZxid = loggedZxid;
     this.#dirs = dirs;
     this.#queue = new DiskQueue(disk);
   }
 
   /** Starts a scan of the data directories if one is due. If the scan fails, the old figures stay. */
   refresh(nowMs: number): void {
-    const zxid = this.#durableZxid();
+    const zxid = this.#loggedZxid();
     const pauseMs = Math.max(pauseMsMin, this.#files * pauseMsPerFile);
     const isIdle = zxid === this.#lastZxid && !this.#needed.hasMissing;
     const dueMs = this.#lastMs + (isIdle ? idleFactor * pauseMs : pauseMs);

@@ -82,8 +82,8 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a fatal write cuts off the txns of the fsync before it, which are acknowledged all the same",
     file: "src/storage/log/server_log.ts",
-    from: "    this.durableZxid = lastZxid;\n",
-    to: "    this.#pacer.onDurable();\n    this.durableZxid = lastZxid;\n",
+    from: "    this.loggedZxid = lastZxid;\n",
+    to: "    this.#pacer.onDurable();\n    this.loggedZxid = lastZxid;\n",
     noticedBy: ["test/unit/storage/database_test.ts"],
   },
   {

@@ -34,7 +34,7 @@ export class LearnerBroadcast implements Broadcast {
   /**
    * The newest durable txn on the leader, and the last time that its disk made progress or had a short queue.
    */
-  #durableZxid = -1;
+  #loggedZxid = -1;
   #diskActiveMs = 0;
 
   constructor(options: LeaderPeerOptions, requests: LearnerRequests) {
@@ -105,8 +105,8 @@ export class LearnerBroadcast implements Broadcast {
   #isOwnDiskBehind(): boolean {
     const { database: { log }, hub: { budget, turn } } = this.#options;
     const isQueueLong = log.waitingBytes > budget.logQueueBytesMax / 2;
-    if (!isQueueLong || log.durableZxid !== this.#durableZxid) this.#diskActiveMs = turn.nowMs;
-    this.#durableZxid = log.durableZxid;
+    if (!isQueueLong || log.loggedZxid !== this.#loggedZxid) this.#diskActiveMs = turn.nowMs;
+    this.#loggedZxid = log.loggedZxid;
     return isQueueLong && turn.nowMs - this.#diskActiveMs < stoppedMs;
   }
 

@@ -60,7 +60,7 @@ export interface LogWriterOptions {
   /**
    * @returns The server's newest durable zxid, which is stored in the header of a log that begins an epoch.
    */
-  durableZxid?(): Zxid;
+  loggedZxid?(): Zxid;
   readonly recentFsyncs?: RecentFsyncs;
 }
 
@@ -185,14 +185,14 @@ export class LogWriter {
 
   /** @returns Why the batch failed; null if it is durable. @throws {DiskError} If the outcome is unknown. */
   *#writeBatch(batch: LogBatch): DiskWork<DiskError | null> {
-    const { disk, directory, clock, forceSync, durableZxid } = this.#options;
+    const { disk, directory, clock, forceSync, loggedZxid } = this.#options;
     const isNewFile = this.#file === null;
     const fileError = isNewFile ? yield* attempt(this.#beginFile(batch.firstZxid)) : null;
     if (fileError !== null) return fileError;
     const file = this.#file!;
     this.#startMs = clock.monotonicMs();
     const nameFsync = isNewFile && forceSync ? inParallel(disk, fsyncDirectoryCall(directory)) : null;
-    const error = yield* attempt(file.append(batch, durableZxid?.() ?? -1, forceSync));
+    const error = yield* attempt(file.append(batch, loggedZxid?.() ?? -1, forceSync));
     if (nameFsync !== null) yield nameFsync;
     if (error === null) return null;
     if (error.isFromFsync) throw error;

@@ -54,9 +54,9 @@ export interface ServerLogOptions extends DataFiles {
 
 /** The txn log of a running server. It also tracks write errors. */
 export class ServerLog implements LogEffects {
-  /** All txns up to this zxid are durable. */
-  durableZxid: Zxid = -1;
-  /** The newest txn that was appended. `durableZxid <= lastZxid` */
+  /** All txns up to this zxid are in the log. They are also durable, except with `forceSync=no`. */
+  loggedZxid: Zxid = -1;
+  /** The newest txn that was appended. `loggedZxid <= lastZxid` */
   lastZxid: Zxid = -1;
   /** The highest txn that was refused. A log may have had it for a moment. */
   refusedZxidMax: Zxid = -1;
@@ -145,7 +145,7 @@ export class ServerLog implements LogEffects {
   /** Records the next txn, which other code has already made durable. */
   recordDurableTxn({ bytes, start, zxid }: LoggedEntry): void {
     this.#recordAppendedTxn(bytes, start, zxid);
-    this.durableZxid = zxid;
+    this.loggedZxid = zxid;
   }
 
   /** Queues disk work to run once all txns appended so far are durable. */
@@ -199,7 +199,7 @@ export class ServerLog implements LogEffects {
     if (firstZxid < Infinity) {
       this.#options.trace?.({ kind: "refuse", zxid: firstZxid });
       this.refusedZxidMax = Math.max(this.refusedZxidMax, this.lastZxid);
-      this.lastZxid = this.durableZxid;
+      this.lastZxid = this.loggedZxid;
       this.#refusedBy = error;
       this.#effects.onRefused(firstZxid, error);
     }
@@ -225,7 +225,7 @@ export class ServerLog implements LogEffects {
   /** Sets the log's last zxid after the data was loaded or replaced. */
   continueAfter(zxid: Zxid): void {
     assert(!this.#hasWaitingTxns || this.hasFailed, "the log is idle when its data is replaced");
-    this.durableZxid = this.lastZxid = zxid;
+    this.loggedZxid = this.lastZxid = zxid;
   }
 
   /** Fsyncs the appended txns, and closes the files. Txns that wait for a {@link LogStep} are dropped. */
@@ -251,7 +251,7 @@ export class ServerLog implements LogEffects {
   onDurable(lastZxid: Zxid): void {
     this.#options.trace?.({ kind: "durable", zxid: lastZxid });
     assert(lastZxid <= this.lastZxid, "only appended txns can become durable");
-    this.durableZxid = lastZxid;
+    this.loggedZxid = lastZxid;
     this.#refusedBy = null;
     // Let the next fsync start first, so that the disk works while the event loop applies these txns.
     this.#pacer.onDurable();
@@ -273,7 +273,7 @@ export class ServerLog implements LogEffects {
    */
   onFatal(failure: DiskError): void {
     this.#failure = failure;
-    this.#cleanUp.add(this.truncate(this.durableZxid), (error) => {
+    this.#cleanUp.add(this.truncate(this.loggedZxid), (error) => {
       if (error !== null) {
         this.#options.logger.error(
           "After a disk failure, the txns that may not be durable could not be removed from the txn log",
@@ -303,7 +303,7 @@ export class ServerLog implements LogEffects {
       forceSync: storage.forceSync,
       fileBytesLimit: storage.logFileBytesMax ?? 0,
       fsyncWarningMs: storage.syncWarningMs,
-      durableZxid: () => this.durableZxid,
+      loggedZxid: () => this.loggedZxid,
       recentFsyncs: this.recentFsyncs,
     });
   }

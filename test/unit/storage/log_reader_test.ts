@@ -356,7 +356,7 @@ describe("zxids", () => {
   test("that are missing at the end of an epoch are refused if the next log names the txn before it", () => {
     const next = makeZxid(3, 1);
     const written = diskWith({});
-    const log = openLog(written, new RecordedEffects(), { durableZxid: () => 3 });
+    const log = openLog(written, new RecordedEffects(), { loggedZxid: () => 3 });
     append(log, next);
     closeLog(log, written);
     const named = { "log.300000001": written.bytesOf(`${dirs.logs}/log.300000001`) };
