@@ -99,7 +99,7 @@ export class Database {
   /** The verdict on damaged data. Null while the data is served. */
   #damage: DataVerdict | null = null;
   /** Why an epoch or a leader's data could not be written; null once clients are served. */
-  #syncError: DiskError | null = null;
+  #epochOrLeaderDataError: DiskError | null = null;
   #isDeclaredNew = false;
   /** Queue for file writes that need not be ordered relative to the txns. */
   readonly #otherFiles: DiskQueue;
@@ -238,7 +238,7 @@ export class Database {
    * all is well.
    */
   get diskError(): DiskError | null {
-    return this.log.error ?? this.snapshots.error ?? this.#syncError;
+    return this.log.error ?? this.snapshots.error ?? this.#epochOrLeaderDataError;
   }
 
   /** @returns Directories of old data that may be removed to make room. */
@@ -447,8 +447,8 @@ export class Database {
   }
 
   /** Called when an epoch or a leader's data could not be written to disk. */
-  onSyncFailed(error: DiskError): void {
-    this.#syncError = error;
+  onEpochOrLeaderDataWriteFailed(error: DiskError): void {
+    this.#epochOrLeaderDataError = error;
   }
 
   /** Enters the "serving" state: until {@link endServing}, the tree contains only committed txns. */
@@ -459,7 +459,7 @@ export class Database {
     if (counterOf(zxid) === 0) this.#history.onEpoch(epochOf(zxid), this.#lastZxid, null);
     assert(this.log.loggedZxid <= zxid, "all logged txns are applied when serving begins");
     this.#use = { name: "serving" };
-    this.#syncError = null;
+    this.#epochOrLeaderDataError = null;
     this.#epochs.unstage();
     this.#history.onServing();
   }

@@ -432,7 +432,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   /** Steps down after a disk error, such as a failed write of the epoch. Rethrows any other error. */
   onThrown(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
-    this.#options.database.onSyncFailed(error);
+    this.#options.database.onEpochOrLeaderDataWriteFailed(error);
     this.#options.host.onDiskFailed();
     this.stepDown(`the disk failed: ${error.message}`);
   }

@@ -425,7 +425,7 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   /** An epoch or txn that cannot be written ends the role; data that cannot be read ends the server. */
   #onThrown(error: unknown): void {
     if (error instanceof DiskError) {
-      this.#options.database.onSyncFailed(error);
+      this.#options.database.onEpochOrLeaderDataWriteFailed(error);
       this.#options.host.onDiskFailed(this.#sync.takesSnapshot);
       return this.#end(`the disk failed: ${error.message}`);
     }

@@ -335,7 +335,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     database.replaceWithLeaderTree({ data: database.summary, replaces: false }, (error) => {
       if (error === null) return;
       if (!(error instanceof DiskError)) return this.onFatal(error);
-      database.onSyncFailed(error);
+      database.onEpochOrLeaderDataWriteFailed(error);
       this.onDiskFailed(true);
     });
   }
