@@ -8,6 +8,7 @@ import type { ElectionEffects, ElectionMembership, ElectionTimes, InitialVote } 
 import { LookingServers } from "./looking_servers.ts";
 import { claimsLeadership, isQuorum, type Votes } from "./tally.ts";
 import {
+  abstainingZxid,
   beats,
   copyVote,
   type HeardVote,
@@ -15,7 +16,6 @@ import {
   nextRound,
   nobody,
   sameVote,
-  untrustedZxid,
   type Vote,
 } from "./vote.ts";
 import { VoterLinks } from "./voter_links.ts";
@@ -79,7 +79,7 @@ export class Election {
    * Voters that abstain, in this round and all later ones. Nobody waits for their votes, which come only
    * after others, if at all. They are told the result.
    */
-  #untrusted = new Set<ServerId>();
+  #abstaining = new Set<ServerId>();
 
   readonly #links = new VoterLinks();
   readonly #looking = new LookingServers();
@@ -330,14 +330,14 @@ export class Election {
     // An observer follows what voters decide. A server that is not listed does take part: a reconfiguration
     // that the others know of may have given it a vote, which they then need.
     if (this.#observes) return;
-    if (notification.zxid === untrustedZxid) return this.#onAbstention(from, notification, nowMs);
+    if (notification.zxid === abstainingZxid) return this.#onAbstention(from, notification, nowMs);
     const vote = toLookingVote(copyVote(notification));
     if (!this.#initial!.isCandidate) return this.#onVoteAsNonCandidate(from, vote, nowMs);
     const isLater = isLaterRound(vote.electionEpoch, this.#round);
     if (vote.electionEpoch !== this.#round && !isLater) return this.#answerLookingServer(from, nowMs);
     // A voter that proposes nobody may still be in a later round, which this server then has to join.
     if (!this.#voters.has(vote.leader) && !(isLater && vote.leader === nobody)) return;
-    this.#untrusted.delete(from);
+    this.#abstaining.delete(from);
 
     const weightOf = (sid: ServerId) => this.#membership.weightOf(sid);
     const isBetter = vote.electionEpoch > this.#round || beats(vote, this.#proposal, weightOf);
@@ -367,7 +367,7 @@ export class Election {
   /** Handles an abstention. The vote does not count, and the election does not wait for that voter. */
   #onAbstention(from: ServerId, { leader, electionEpoch }: Notification, nowMs: number): void {
     this.#received.delete(from);
-    this.#untrusted.add(from);
+    this.#abstaining.add(from);
     if (!this.#initial!.isCandidate) return this.#decideIfQuorumAgrees(nowMs);
     if (this.#proposal.leader === from) {
       if (leader !== from) {
@@ -388,7 +388,7 @@ export class Election {
 
   /** Counts a vote without adopting it. If the vote is from a later round, this server abstains again. */
   #onVoteAsNonCandidate(from: ServerId, vote: HeardVote, nowMs: number): void {
-    this.#untrusted.delete(from);
+    this.#abstaining.delete(from);
     this.#received.set(from, vote);
     if (this.#abstains || !isLaterRound(vote.electionEpoch, this.#round)) {
       return this.#decideIfQuorumAgrees(nowMs);
@@ -467,13 +467,13 @@ export class Election {
 
   /** Until when the election waits for missing voters; see {@link InitialVote.awaitsAllUntilMs}. */
   get #awaitsUntilMs(): number {
-    const isThere = (voter: ServerId) => this.#received.has(voter) || this.#untrusted.has(voter);
+    const isThere = (voter: ServerId) => this.#received.has(voter) || this.#abstaining.has(voter);
     return this.#peers().every(isThere) ? 0 : this.#initial!.awaitsAllUntilMs;
   }
 
   /** True if a voter's vote on the proposal is final for this round. */
   #hasVoted(voter: ServerId): boolean {
-    if (this.#untrusted.has(voter)) return true;
+    if (this.#abstaining.has(voter)) return true;
     const vote = this.#received.get(voter);
     if (vote === undefined) return false;
     // A server with weight 0 may never stop voting for itself, so do not wait for it.
@@ -488,7 +488,7 @@ export class Election {
     assert(leader !== self || isCandidate, "only a candidate leads");
     const result = toLookingVote(vote);
     // Voters that agree decide by themselves. Send the result to the others, so that they need not ask again.
-    for (const sid of this.#untrusted) this.#looking.add(sid);
+    for (const sid of this.#abstaining) this.#looking.add(sid);
     for (const [sid, heard] of this.#received) {
       if (sid !== self && heard.state === "LOOKING" && !sameVote(heard, result)) this.#looking.add(sid);
     }
@@ -519,7 +519,7 @@ export class Election {
     this.#initial = undefined;
     this.#received.clear();
     this.#settled.clear();
-    this.#untrusted.clear();
+    this.#abstaining.clear();
     this.#agreedSinceMs = undefined;
     this.#notifyAtMs = Infinity;
     this.#decideAtMs = Infinity;
@@ -580,7 +580,7 @@ export class Election {
   #forget(sid: ServerId): void {
     this.#received.delete(sid);
     this.#settled.delete(sid);
-    this.#untrusted.delete(sid);
+    this.#abstaining.delete(sid);
   }
 
   /** This server's vote before it hears of a better candidate. */

@@ -63,7 +63,7 @@ export interface ElectionTimes {
 export interface InitialVote {
   /** If false, the server casts only the votes given to `Election.voteFor`. */
   readonly isCandidate: boolean;
-  /** Newest zxid in the server's log, committed or not; `untrustedZxid` if the server must not be elected. */
+  /** Newest zxid in the server's log, committed or not; `abstainingZxid` if it must not be elected. */
   readonly zxid: number;
   readonly peerEpoch: number;
   /**

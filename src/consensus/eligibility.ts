@@ -38,7 +38,7 @@ import {
   isOtherHistory,
   otherVoters,
 } from "./election_input.ts";
-import { abstains, untrustedZxid, type Vote } from "./vote.ts";
+import { abstainingZxid, abstains, untrustedZxid, type Vote } from "./vote.ts";
 
 export type Candidacy =
   | "candidate"
@@ -337,11 +337,11 @@ function makeOwnVote(
   const awaitsAllUntilMs = isAcceptedKnown || isDeclaredNew ? startEndsMs : Infinity;
   if (withholdsData(candidacy)) {
     const sender = { acknowledgedMax: 0, isNew: false };
-    return { isCandidate: false, zxid: untrustedZxid, peerEpoch: 0, sender, awaitsAllUntilMs };
+    return { isCandidate: false, zxid: abstainingZxid, peerEpoch: 0, sender, awaitsAllUntilMs };
   }
   if (candidacy === "ineligible") {
     const sender = { acknowledgedMax: data.zxid, isNew: false };
-    return { isCandidate: false, zxid: untrustedZxid, peerEpoch: currentEpoch, sender, awaitsAllUntilMs };
+    return { isCandidate: false, zxid: abstainingZxid, peerEpoch: currentEpoch, sender, awaitsAllUntilMs };
   }
   if (state === "whole") return { isCandidate: true, zxid, peerEpoch: currentEpoch, awaitsAllUntilMs };
   const isCandidate = candidacy === "bootstraps" || candidacy === "last resort";
@@ -349,7 +349,7 @@ function makeOwnVote(
   return {
     isCandidate,
     // A new server votes for itself from the start, as Apache's servers could not elect it otherwise.
-    zxid: isCandidate || (mayBeNew && ineligibleReason === null) ? 0 : untrustedZxid,
+    zxid: isCandidate || (mayBeNew && ineligibleReason === null) ? 0 : abstainingZxid,
     // With the `initialize` file, only the readable txns count.
     peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
     sender: { acknowledgedMax: isDeclaredNew ? data.zxid : acknowledgedMax, isNew: mayBeNew },
@@ -382,7 +382,7 @@ function filterAcceptableVotes(input: ElectionInput, candidacy: Candidacy): Vote
     if (!refusesVote(input, candidacy, vote)) votes.set(server, vote);
     else if (vote.state === "LOOKING") {
       const sender = { acknowledgedMax: null, isNew: false };
-      votes.set(server, { ...vote, zxid: untrustedZxid, peerEpoch: 0, sender, data: undefined });
+      votes.set(server, { ...vote, zxid: abstainingZxid, peerEpoch: 0, sender, data: undefined });
     }
   }
   return votes;
@@ -475,6 +475,6 @@ function toElectionVotes(votes: Votes, own: OwnVote): Votes {
   if (own.isCandidate && own.sender?.isNew) return votes;
   return new Map([...votes].map(([server, vote]) => [
     server,
-    vote.state === "LOOKING" && abstains(vote) ? { ...vote, zxid: untrustedZxid } : vote,
+    vote.state === "LOOKING" && abstains(vote) ? { ...vote, zxid: abstainingZxid } : vote,
   ]));
 }

@@ -41,10 +41,13 @@ export function isLaterRound(round: number, than: number): boolean {
 export const nobody: ServerId = longMin;
 
 /**
- * Stands for the zxid of a database that is missing, where `db.autocreate=false` allows no new one. A vote
- * with it does not count (ZOOKEEPER-261).
+ * Stands for the zxid of a database that is damaged, or is missing where `db.autocreate=false` allows no new
+ * one.
  */
 export const untrustedZxid = -1;
+
+/** The zxid in the vote of a server that abstains. No server counts such a vote (ZOOKEEPER-261). */
+export const abstainingZxid = -1;
 
 /**
  * True if the sender is not a candidate and votes for nobody yet. One that may be new votes for itself all
@@ -53,7 +56,7 @@ export const untrustedZxid = -1;
 export function abstains(vote: Pick<Notification, "zxid" | "peerEpoch" | "sender">): boolean {
   const { zxid, peerEpoch, sender } = vote;
   // The first leader may have begun its epoch without a txn. A vote for that leader counts.
-  return zxid === untrustedZxid || (zxid === 0 && peerEpoch === 0 && sender?.isNew === true);
+  return zxid === abstainingZxid || (zxid === 0 && peerEpoch === 0 && sender?.isNew === true);
 }
 
 export function copyVote({ leader, zxid, electionEpoch, peerEpoch }: Vote): Vote {

@@ -13,7 +13,7 @@ import {
   type Progress,
 } from "./eligibility.ts";
 import { type ElectionInput, ReceivedVotes, type Self } from "./election_input.ts";
-import { untrustedZxid, type Vote } from "./vote.ts";
+import { abstainingZxid, type Vote } from "./vote.ts";
 
 /** Callbacks from a {@link Voter} to its server. They only queue work, and never re-enter the voter. */
 export interface VoterHost extends ElectionEffects {
@@ -258,7 +258,7 @@ export class Voter {
   /** Counts a vote. A refused vote may still be counted later; a counted vote is final. */
   #countVote(from: ServerId, vote: Notification, nowMs: number): void {
     const last = this.#counted.get(from);
-    const now = vote.zxid === untrustedZxid ? "abstention" : "vote";
+    const now = vote.zxid === abstainingZxid ? "abstention" : "vote";
     if (last === now || last === "vote") return;
     this.#counted.set(from, now);
     this.#election.onNotification(from, vote, nowMs);

@@ -3,7 +3,7 @@
  * main thread is blocked. docs/internals/eligibility.md lists the waits that such a voter can cause.
  */
 import { silentLogger } from "../../../src/base/log.ts";
-import { untrustedZxid } from "../../../src/consensus/vote.ts";
+import { abstainingZxid } from "../../../src/consensus/vote.ts";
 import {
   decodeNotification,
   encodeNotification,
@@ -143,7 +143,7 @@ const followerGivesUpLate: Scenario = {
     for (const firstVoteMs of [0, 4000]) {
       const stage = new StuckStage({ trace, tune: firstIsSlow });
       const { leader, others: [slow] } = stage;
-      const abstains = { zxid: untrustedZxid };
+      const abstains = { zxid: abstainingZxid };
       stage.depose(() => stage.hang(slow, abstains)).pass(firstVoteMs);
       stage.hang(slow, { state: "FOLLOWING", leader: leader.id });
       stage.pass(initLimitMs + 500).hang(slow, abstains);
