@@ -1,6 +1,6 @@
 import { type Random, randomBelow } from "../../src/base/random.ts";
 import type { Vote } from "../../src/consensus/vote.ts";
-import { Voter } from "../../src/consensus/voter.ts";
+import { ElectionDriver } from "../../src/consensus/election_driver.ts";
 import { decodeNotification, encodeNotification, type PeerState } from "../../src/protocol/notification.ts";
 import { Majority } from "../../src/quorum/majority.ts";
 import type { ServerId } from "../../src/quorum/quorum.ts";
@@ -28,7 +28,7 @@ const quorumWaitMsMax = 300;
 class Server {
   readonly sid: ServerId;
   readonly disk: Disk;
-  voter!: Voter;
+  driver!: ElectionDriver;
   /** Changes with each process: what was meant for an older one never arrives. */
   process = 0;
   running = false;
@@ -93,7 +93,7 @@ export class ElectionWorld {
     server.sought.clear();
     server.last.clear();
     const observes = !this.#voters.includes(sid);
-    server.voter = new Voter(
+    server.driver = new ElectionDriver(
       {
         self: sid,
         selfVotes: !observes,
@@ -136,7 +136,7 @@ export class ElectionWorld {
         peerLooking: () => {},
         leaderLeft: () =>
           this.#at(this.nowMs, () => {
-            if (server.running && server.voter.election.state !== "LOOKING") this.#look(server);
+            if (server.running && server.driver.election.state !== "LOOKING") this.#look(server);
           }),
       },
     );
@@ -179,11 +179,13 @@ export class ElectionWorld {
 
   /** The leader that all running servers have, if it is so. */
   leader(): ServerId | undefined {
-    const leader = this.servers.find((server) => server.running && server.voter.election.state === "LEADING");
+    const leader = this.servers.find((server) =>
+      server.running && server.driver.election.state === "LEADING"
+    );
     if (leader === undefined) return undefined;
     const all = this.servers.filter((server) => server !== leader && server.running).every((server) =>
-      server.voter.election.state !== "LOOKING" && server.voter.election.state !== "LEADING" &&
-      server.voter.election.currentVote!.leader === leader.sid
+      server.driver.election.state !== "LOOKING" && server.driver.election.state !== "LEADING" &&
+      server.driver.election.currentVote!.leader === leader.sid
     );
     return all ? leader.sid : undefined;
   }
@@ -197,7 +199,7 @@ export class ElectionWorld {
   lookAgain(sid: ServerId, afterMs: number): void {
     const server = this.#server(sid);
     const { process } = server;
-    server.voter.leave(this.nowMs);
+    server.driver.leave(this.nowMs);
     this.#at(this.nowMs + afterMs, () => {
       if (server.process === process) this.#look(server);
     });
@@ -205,7 +207,7 @@ export class ElectionWorld {
 
   #look(server: Server): void {
     server.hopelessSinceMs = undefined;
-    server.voter.look(this.nowMs);
+    server.driver.look(this.nowMs);
     this.#arm(server);
   }
 
@@ -214,7 +216,7 @@ export class ElectionWorld {
   }
 
   #arm(server: Server): void {
-    const dueMs = server.voter.deadlineMs;
+    const dueMs = server.driver.deadlineMs;
     if (dueMs === server.timerMs) return;
     server.timerMs = dueMs;
     if (dueMs === Infinity) return;
@@ -222,7 +224,7 @@ export class ElectionWorld {
     this.#at(Math.max(dueMs, server.pausedUntilMs), () => {
       if (server.process !== process || server.timerMs !== dueMs) return;
       server.timerMs = Infinity;
-      server.voter.onTimer(this.nowMs);
+      server.driver.onTimer(this.nowMs);
       this.#arm(server);
     });
   }
@@ -237,7 +239,7 @@ export class ElectionWorld {
       if (!from.running || this.#links.has(key)) return;
       if (to.running && !this.#cut.has(key)) return this.#join(from, to);
       if (from.process !== process) return;
-      from.voter.onLinkDown(to.sid, this.nowMs);
+      from.driver.onLinkDown(to.sid, this.nowMs);
       this.#arm(from);
       if (!from.sought.has(to.sid)) return;
       this.#at(this.nowMs + 10 + randomBelow(this.#random, 500), () => {
@@ -250,7 +252,7 @@ export class ElectionWorld {
     const link: Link = { arrivesAtMs: [this.nowMs, this.nowMs], broken: false };
     this.#links.set(pair(a.sid, b.sid), link);
     for (const [from, to] of [[a, b], [b, a]]) {
-      from.voter.onLinkUp(to.sid, this.nowMs);
+      from.driver.onLinkUp(to.sid, this.nowMs);
       const last = from.last.get(to.sid);
       if (last !== undefined) this.#carry(link, from, to, last);
     }
@@ -266,7 +268,7 @@ export class ElectionWorld {
       if (link.broken || to.process !== process) return;
       // What comes while a process stands still waits in its socket.
       if (to.pausedUntilMs > this.nowMs) return this.#at(to.pausedUntilMs, arrive);
-      to.voter.onNotification(from.sid, decodeNotification(bytes)!, this.nowMs);
+      to.driver.onNotification(from.sid, decodeNotification(bytes)!, this.nowMs);
       this.#arm(to);
     };
     this.#at(arriveAtMs, arrive);
@@ -280,7 +282,7 @@ export class ElectionWorld {
     this.#links.delete(key);
     for (const [server, other] of [[a, b], [b, a]]) {
       if (!server.running) continue;
-      server.voter.onLinkDown(other.sid, this.nowMs);
+      server.driver.onLinkDown(other.sid, this.nowMs);
       this.#arm(server);
       if (server.sought.has(other.sid)) this.#dial(server, other);
     }
@@ -307,7 +309,9 @@ export class ElectionWorld {
 
   #judgeRoles(): void {
     for (const server of this.servers) {
-      if (!server.running || server.pausedUntilMs > this.nowMs || server.voter.election.state === "LOOKING") {
+      if (
+        !server.running || server.pausedUntilMs > this.nowMs || server.driver.election.state === "LOOKING"
+      ) {
         continue;
       }
       if (this.#fares(server)) {
@@ -322,26 +326,26 @@ export class ElectionWorld {
   #fares(server: Server): boolean {
     const leads = (candidate: Server) =>
       candidate.running && candidate.pausedUntilMs <= this.nowMs &&
-      candidate.voter.election.state === "LEADING";
+      candidate.driver.election.state === "LEADING";
     const reaches = (other: Server) => !this.#cut.has(pair(server.sid, other.sid));
-    if (server.voter.election.state !== "LEADING") {
-      const leader = this.#server(server.voter.election.currentVote!.leader);
+    if (server.driver.election.state !== "LEADING") {
+      const leader = this.#server(server.driver.election.currentVote!.leader);
       return leads(leader) && reaches(leader);
     }
     const followers = this.servers.filter((other) =>
       other === server ||
-      (other.running && other.voter.election.state === "FOLLOWING" &&
-        other.voter.election.currentVote!.leader === server.sid && reaches(other))
+      (other.running && other.driver.election.state === "FOLLOWING" &&
+        other.driver.election.currentVote!.leader === server.sid && reaches(other))
     );
     if (!new Majority(this.#voters).contains(new Set(followers.map((follower) => follower.sid)))) {
       return false;
     }
     // An established leader has a new epoch, and so have its followers, though not all at the same moment.
     const epoch = server.hopelessSinceMs === undefined
-      ? server.voter.election.currentVote!.peerEpoch
+      ? server.driver.election.currentVote!.peerEpoch
       : ++this.#epoch;
     for (const follower of followers) {
-      if (follower === server || randomBelow(this.#random, 2) === 0) follower.voter.setPeerEpoch(epoch);
+      if (follower === server || randomBelow(this.#random, 2) === 0) follower.driver.setPeerEpoch(epoch);
     }
     return true;
   }

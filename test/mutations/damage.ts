@@ -143,7 +143,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a leader does not ask whether the ensemble has gone on without it",
     file: "src/server/member/member_election.ts",
-    from: "this.#voter.election.announce(voter);",
+    from: "this.#driver.election.announce(voter);",
     to: "continue;",
     noticedBy: ["test/simulation/operator_test.ts#a restore on both sides"],
   },
@@ -199,7 +199,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server that has lost acceptedEpoch accepts that epoch from a second leader",
     file: "src/server/member/member_election.ts",
-    from: "this.#voter.newestAcceptedEpoch",
+    from: "this.#driver.newestAcceptedEpoch",
     to: "0",
     noticedBy: ["forgotten-epoch"],
   },

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "bun:test";
 import { ElectedLeader } from "../../src/consensus/elected_leader.ts";
-import { Voter } from "../../src/consensus/voter.ts";
+import { ElectionDriver } from "../../src/consensus/election_driver.ts";
 import { LeaderPeer } from "../../src/replication/leader/leader_peer.ts";
 import { Lifecycle } from "../../src/server/member/lifecycle.ts";
 import { Member } from "../../src/server/member/member.ts";
@@ -33,7 +33,7 @@ function actAsApache(loadMs: number): DisposableStack {
   const stack = new DisposableStack();
   let loading: { readonly member: Member; readonly untilMs: number } | undefined;
   const isApache = (peer: LeaderPeer) => loading?.member.peer === peer;
-  replace(stack, Voter.prototype, "runsZoon", (_, runsZoon, id) => id !== apache && runsZoon(id));
+  replace(stack, ElectionDriver.prototype, "runsZoon", (_, runsZoon, id) => id !== apache && runsZoon(id));
   replace(
     stack,
     ElectedLeader.prototype,

@@ -6,7 +6,7 @@ import type { Advice } from "../../consensus/advice.ts";
 import { requiredHistory, withholdsData } from "../../consensus/eligibility.ts";
 import type { IneligibleReason, Self } from "../../consensus/election_input.ts";
 import type { Vote } from "../../consensus/vote.ts";
-import { Voter, type VoterHost } from "../../consensus/voter.ts";
+import { ElectionDriver, type ElectionDriverHost } from "../../consensus/election_driver.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import {
   decodeNotification,
@@ -50,11 +50,12 @@ export interface MemberElectionHost {
 }
 
 /**
- * A server's part in elections: connects the pure {@link Voter} with the election port and the membership.
+ * A server's part in elections: connects the pure {@link ElectionDriver} with the election port and the
+ * membership.
  */
 export class MemberElection {
   readonly port: ElectionPort;
-  readonly #voter: Voter;
+  readonly #driver: ElectionDriver;
   readonly #members: MembershipKeeper;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -86,10 +87,10 @@ export class MemberElection {
     // To vote, an observer without a log needs a snapshot. Only a reconfiguration can give it a vote.
     const staysOut = !ensemble.observerSync && !members.isChangeable;
     const observerWaitMs = staysOut ? Infinity : timeouts.election.neededAfterMs;
-    this.#voter = new Voter(
+    this.#driver = new ElectionDriver(
       members.toElectionMembership(),
       { ...ensemble, startWaitMs, observerWaitMs, initLimitMs: ensemble.initLimitTicks * ensemble.tickMs },
-      this.#makeVoterHost(),
+      this.#makeDriverHost(),
     );
     this.port = new ElectionPort(portHost, {
       self,
@@ -101,26 +102,26 @@ export class MemberElection {
       onMessage: (from, bytes) => {
         const notification = decodeNotification(bytes);
         if (notification === null) return;
-        this.#feedElection((nowMs) => this.#voter.onNotification(from, notification, nowMs));
+        this.#feedElection((nowMs) => this.#driver.onNotification(from, notification, nowMs));
         this.#warnOfMissingLeader(from, notification);
       },
-      onLinkUp: (sid) => this.#feedElection((nowMs) => this.#voter.onLinkUp(sid, nowMs)),
-      onLinkDown: (sid) => this.#feedElection((nowMs) => this.#voter.onLinkDown(sid, nowMs)),
+      onLinkUp: (sid) => this.#feedElection((nowMs) => this.#driver.onLinkUp(sid, nowMs)),
+      onLinkDown: (sid) => this.#feedElection((nowMs) => this.#driver.onLinkDown(sid, nowMs)),
     });
   }
 
   get state(): PeerState {
-    return this.#voter.election.state;
+    return this.#driver.election.state;
   }
 
-  /** See {@link Voter.victory}. */
-  get victory(): Voter["victory"] {
-    return this.#voter.victory;
+  /** See {@link ElectionDriver.victory}. */
+  get victory(): ElectionDriver["victory"] {
+    return this.#driver.victory;
   }
 
   /** The result of the last election. */
   get vote(): Vote | undefined {
-    return this.#voter.election.currentVote;
+    return this.#driver.election.currentVote;
   }
 
   /** Id of the last leader, elected or designated; -1 before the first. */
@@ -130,21 +131,21 @@ export class MemberElection {
 
   /** When {@link onTimer} is due; Infinity for never. */
   get deadlineMs(): number {
-    return Math.min(this.#voter.deadlineMs, this.#announceAtMs);
+    return Math.min(this.#driver.deadlineMs, this.#announceAtMs);
   }
 
   get advice(): Advice {
-    return this.#voter.eligibility(this.#clock.monotonicMs()).advice();
+    return this.#driver.eligibility(this.#clock.monotonicMs()).advice();
   }
 
   /** True if this server has usable data but is still not a candidate. */
   get withholdsData(): boolean {
-    return withholdsData(this.#voter.candidacy);
+    return withholdsData(this.#driver.candidacy);
   }
 
   /** The data that a leader must have: see {@link requiredHistory}. */
   get demand(): DataSummary {
-    return requiredHistory(this.#database.summary, this.#voter.candidacy);
+    return requiredHistory(this.#database.summary, this.#driver.candidacy);
   }
 
   /**
@@ -152,33 +153,33 @@ export class MemberElection {
    * data.
    */
   get hasVouched(): boolean {
-    const { election } = this.#voter;
+    const { election } = this.#driver;
     const hidesZxid = this.#host.wantsSnapshot || this.#host.hasUnloggedTxns;
     return election.hasVouched && (!hidesZxid || !election.wasCandidate);
   }
 
-  /** See {@link Voter.runsZoon}. */
+  /** See {@link ElectionDriver.runsZoon}. */
   runsZoon(server: ServerId): boolean {
-    return this.#voter.runsZoon(server);
+    return this.#driver.runsZoon(server);
   }
 
-  /** See {@link Voter.isEstablished}. */
+  /** See {@link ElectionDriver.isEstablished}. */
   isEstablished(epoch: number): boolean {
-    return this.#voter.isEstablished(this.leader, epoch);
+    return this.#driver.isEstablished(this.leader, epoch);
   }
 
   /** Begins an election. This server proposes itself, with the newest txn and the epoch on its disk. */
   look(ineligibleReason: IneligibleReason | null = null): void {
     this.#ineligibleReason = ineligibleReason;
     this.#missingLeader = undefined;
-    this.#feedElection((nowMs) => this.#voter.look(nowMs));
+    this.#feedElection((nowMs) => this.#driver.look(nowMs));
   }
 
   /** Sets the reason why this server must not be elected; null if it is eligible. */
   setIneligible(ineligibleReason: IneligibleReason | null): void {
     if (ineligibleReason === this.#ineligibleReason) return;
     this.#ineligibleReason = ineligibleReason;
-    this.#feedElection((nowMs) => this.#voter.reviewEligibility(nowMs));
+    this.#feedElection((nowMs) => this.#driver.reviewEligibility(nowMs));
   }
 
   /** A client was refused. If that client has seen data, empty servers must not start a new ensemble. */
@@ -186,40 +187,40 @@ export class MemberElection {
     if (seenZxid <= 0 || this.#database.highestZxidSeen > 0 || this.#database.summary.state !== "empty") {
       return;
     }
-    this.#feedElection((nowMs) => this.#voter.onClient(seenZxid, nowMs));
+    this.#feedElection((nowMs) => this.#driver.onClient(seenZxid, nowMs));
   }
 
   /** Adopts the leader that a reconfiguration designated, without an election. */
   adoptDesignatedLeader(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.port.stopRetries();
-    this.#voter.settle(state, vote);
+    this.#driver.settle(state, vote);
   }
 
   /** The leader's epoch is established. */
   setPeerEpoch(epoch: number): void {
-    this.#voter.setPeerEpoch(epoch);
+    this.#driver.setPeerEpoch(epoch);
     // The first announcement is for voters that still wait for their disks.
     if (this.state === "LEADING") this.#announceAtMs = this.#clock.monotonicMs() + timeouts.join.ownDiskMs;
   }
 
   /** This server neither leads nor follows any more. */
   leave(): void {
-    this.#voter.leave(this.#clock.monotonicMs());
+    this.#driver.leave(this.#clock.monotonicMs());
     this.#announceAtMs = Infinity;
   }
 
   onLeaderSilent(leader: ServerId): void {
-    this.#voter.election.onSilent(leader);
+    this.#driver.election.onSilent(leader);
   }
 
   onMembershipChanged(): void {
-    this.#voter.setMembership(this.#members.toElectionMembership(), this.#clock.monotonicMs());
+    this.#driver.setMembership(this.#members.toElectionMembership(), this.#clock.monotonicMs());
   }
 
   onTimer(): void {
     this.#feedElection((nowMs) => {
       if (nowMs >= this.#announceAtMs) this.#announce(nowMs);
-      this.#voter.onTimer(nowMs);
+      this.#driver.onTimer(nowMs);
     });
   }
 
@@ -232,7 +233,7 @@ export class MemberElection {
     this.#announceAtMs = nowMs + timeouts.election.announceMs;
     const { self, quorums } = this.#members.toElectionMembership();
     for (const voter of quorums[0].voters) {
-      if (voter !== self && !this.#host.isFollowing(voter)) this.#voter.election.announce(voter);
+      if (voter !== self && !this.#host.isFollowing(voter)) this.#driver.election.announce(voter);
     }
   }
 
@@ -278,11 +279,11 @@ export class MemberElection {
     this.#result = null;
     if (result !== null) {
       if (this.#mayHaveForgottenEpoch(result)) {
-        this.#database.recordPeerAcceptedEpoch(this.#voter.newestAcceptedEpoch);
+        this.#database.recordPeerAcceptedEpoch(this.#driver.newestAcceptedEpoch);
       }
       this.#host.onElected(result.leader);
       // A voter that was ineligible may have committed txns that this server lacks.
-      if (this.state === "LEADING") this.#voter.reviewEligibility(this.#clock.monotonicMs());
+      if (this.state === "LEADING") this.#driver.reviewEligibility(this.#clock.monotonicMs());
     }
     this.#host.onElectionStep();
   }
@@ -296,7 +297,7 @@ export class MemberElection {
     return !isAcceptedKnown || (state === "empty" && result.zxid > 0 && this.hasVouched);
   }
 
-  #makeVoterHost(): VoterHost {
+  #makeDriverHost(): ElectionDriverHost {
     return {
       self: () => this.#describeSelf(),
       noteZxidSeen: (zxid) => this.#database.recordZxidSeen(zxid),

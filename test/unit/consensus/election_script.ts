@@ -1,6 +1,6 @@
 import type { ElectionMembership } from "../../../src/consensus/election_host.ts";
 import { nobody } from "../../../src/consensus/vote.ts";
-import { Voter } from "../../../src/consensus/voter.ts";
+import { ElectionDriver } from "../../../src/consensus/election_driver.ts";
 import { longMin, type Notification, type PeerState } from "../../../src/protocol/notification.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { Quorum, ServerId } from "../../../src/quorum/quorum.ts";
@@ -60,7 +60,7 @@ class WeightedVoters implements Quorum {
  * what it did. Time stands still but for `wait`.
  */
 export class ElectionScript {
-  #voter!: Voter;
+  #driver!: ElectionDriver;
   #self = selfOf({ zxid: 0, peerEpoch: 0 });
   #nowMs = 0;
   #seen: string[] = [];
@@ -75,7 +75,7 @@ export class ElectionScript {
         this.#nowMs = 0;
         this.#takesConfigs = words.includes("takesConfigs");
         this.#self = selfOf({ zxid: 0, peerEpoch: 0 });
-        this.#voter = new Voter(
+        this.#driver = new ElectionDriver(
           membershipOf(Number(words[1]), words, options),
           {
             notificationMsMin: 200,
@@ -103,7 +103,7 @@ export class ElectionScript {
         );
         break;
       case "members":
-        this.#voter.setMembership(membershipOf(Number(words[1]), words, options), this.#nowMs);
+        this.#driver.setMembership(membershipOf(Number(words[1]), words, options), this.#nowMs);
         break;
       case "look":
         this.#self = selfOf(
@@ -118,13 +118,13 @@ export class ElectionScript {
             committed: words.includes("committed") ? options.number("zxid", 0) : 0,
           },
         );
-        this.#voter.look(this.#nowMs);
+        this.#driver.look(this.#nowMs);
         break;
       case "leave":
-        this.#voter.leave(this.#nowMs);
+        this.#driver.leave(this.#nowMs);
         break;
       case "settle":
-        this.#voter.settle(words[1] as Exclude<PeerState, "LOOKING">, {
+        this.#driver.settle(words[1] as Exclude<PeerState, "LOOKING">, {
           leader: Number(words[2]),
           zxid: options.number("zxid", 0),
           electionEpoch: options.number("round", 1),
@@ -132,27 +132,27 @@ export class ElectionScript {
         });
         break;
       case "established":
-        this.#voter.setPeerEpoch(options.number("epoch", 0));
+        this.#driver.setPeerEpoch(options.number("epoch", 0));
         break;
       case "up":
       case "down":
         for (const sid of words[1].split(",").map(Number)) {
-          if (words[0] === "up") this.#voter.onLinkUp(sid, this.#nowMs);
-          else this.#voter.onLinkDown(sid, this.#nowMs);
+          if (words[0] === "up") this.#driver.onLinkUp(sid, this.#nowMs);
+          else this.#driver.onLinkDown(sid, this.#nowMs);
         }
         break;
       case "hear":
         for (const from of words[1].split(",").map(Number)) {
-          this.#voter.onNotification(from, notificationOf(words, options), this.#nowMs);
+          this.#driver.onNotification(from, notificationOf(words, options), this.#nowMs);
         }
         break;
       case "wait":
         this.#wait(Number(words[1]));
         break;
       case "state": {
-        const { election: { state, round, hasVouched }, deadlineMs } = this.#voter;
+        const { election: { state, round, hasVouched }, deadlineMs } = this.#driver;
         const due = deadlineMs === Infinity ? "never" : `in ${deadlineMs - this.#nowMs} ms`;
-        const waits = this.#voter.eligibility(this.#nowMs).advice().cause === "new ensemble"
+        const waits = this.#driver.eligibility(this.#nowMs).advice().cause === "new ensemble"
           ? ", begins a new ensemble soon"
           : hasVouched
           ? ""
@@ -168,10 +168,10 @@ export class ElectionScript {
   #wait(delayMs: number): void {
     const startMs = this.#nowMs;
     const endMs = startMs + delayMs;
-    while (this.#voter.deadlineMs <= endMs) {
-      this.#nowMs = this.#voter.deadlineMs;
+    while (this.#driver.deadlineMs <= endMs) {
+      this.#nowMs = this.#driver.deadlineMs;
       const before = this.#seen.length;
-      this.#voter.onTimer(this.#nowMs);
+      this.#driver.onTimer(this.#nowMs);
       for (let index = before; index < this.#seen.length; index++) {
         this.#seen[index] = `after ${this.#nowMs - startMs} ms: ${this.#seen[index]}`;
       }

@@ -110,7 +110,7 @@ test("new servers elect a leader within a few message delays once all are there,
     );
     for (let sid = 1; sid < count; sid++) world.start(sid);
     world.run(2000);
-    expect(world.servers.every(({ voter }) => voter?.election.state !== "LEADING")).toBe(true);
+    expect(world.servers.every(({ driver }) => driver?.election.state !== "LEADING")).toBe(true);
     world.start(count);
     world.linkAll();
     const startMs = world.nowMs;

@@ -15,8 +15,8 @@ import {
 import { type ElectionInput, ReceivedVotes, type Self } from "./election_input.ts";
 import { abstainingZxid, type Vote } from "./vote.ts";
 
-/** Callbacks from a {@link Voter} to its server. They only queue work, and never re-enter the voter. */
-export interface VoterHost extends ElectionEffects {
+/** Callbacks from an {@link ElectionDriver} to its server. They only queue work, and never re-enter it. */
+export interface ElectionDriverHost extends ElectionEffects {
   /** @returns This server's current state, as input to the election. */
   self(): Self;
   /** Records a txn that this empty server has heard of. {@link self} then reports it as `hadAtLeast`. */
@@ -26,7 +26,7 @@ export interface VoterHost extends ElectionEffects {
   stepDown(candidacy: "forfeits" | "left behind"): void;
 }
 
-export interface VoterTimes extends ElectionTimes {
+export interface ElectionDriverTimes extends ElectionTimes {
   /** How long a server waits for all voters after its start. */
   readonly startWaitMs: number;
   /** The duration of `initLimit`. */
@@ -38,13 +38,13 @@ export interface VoterTimes extends ElectionTimes {
  * no rules of its own. After each input it calls {@link decideEligibility}, and passes the votes that may
  * count on to the election.
  */
-export class Voter {
+export class ElectionDriver {
   /** Why this server won its election. Set until that leadership ends. */
   victory: ElectionResult | undefined;
-  readonly #host: VoterHost;
+  readonly #host: ElectionDriverHost;
   readonly #election: Election;
   readonly #received = new ReceivedVotes();
-  readonly #times: VoterTimes;
+  readonly #times: ElectionDriverTimes;
   #membership: ElectionMembership;
   /** "between": the role has ended or is about to, and {@link look} follows. Votes are kept until then. */
   #phase: "between" | "looking" | "settled" = "between";
@@ -57,7 +57,7 @@ export class Voter {
   #startEndsMs = Infinity;
   #idleSinceMs = Infinity;
 
-  constructor(membership: ElectionMembership, times: VoterTimes, host: VoterHost) {
+  constructor(membership: ElectionMembership, times: ElectionDriverTimes, host: ElectionDriverHost) {
     this.#host = host;
     this.#membership = membership;
     this.#times = times;
@@ -199,7 +199,8 @@ export class Voter {
   }
 
   /**
-   * Re-evaluates eligibility and acts on the result. Call it when {@link VoterHost.self} has changed.
+   * Re-evaluates eligibility and acts on the result. Call it when
+   * {@link ElectionDriverHost.self} has changed.
    *
    * @param from The server whose vote has just arrived.
    */
