@@ -23,7 +23,7 @@ import { fsyncDataDirectory, prepareDataDirectory, removeInitializeFiles } from 
 import { ServerLog, type ServerLogEffects, type ServerLogOptions } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
-import { type Replay, SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
+import { type Replay, Snapshotter } from "./snapshots/snapshotter.ts";
 import type { LoadedSnapshot } from "./recovery/recovery.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
@@ -86,7 +86,7 @@ export class Database {
   hasLostTxns = false;
   readonly tree: DataTree;
   readonly log: ServerLog;
-  readonly snapshots: SnapshotKeeper;
+  readonly snapshots: Snapshotter;
   readonly survey: FileSurvey;
   readonly committedLog: CommittedLog;
   readonly #options: DatabaseOptions;
@@ -113,7 +113,7 @@ export class Database {
     this.tree = tree;
     const compression = compressions[storage.snapshotCompression];
     const steps = new BackgroundSteps(options.clock, () => this.log.isBusy);
-    this.snapshots = new SnapshotKeeper({
+    this.snapshots = new Snapshotter({
       ...options,
       compression,
       packer: options.packerFor(compression),

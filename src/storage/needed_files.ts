@@ -20,7 +20,7 @@ import type { DiskWork, ReadWork } from "./disk_work.ts";
 import { type DatedFile, joinPath, listByZxidInSteps, logName } from "./file_names.ts";
 import { readTxnTimes } from "./log/log_times.ts";
 import type { ServerLog, ServerLogOptions } from "./log/server_log.ts";
-import type { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
+import type { Snapshotter } from "./snapshots/snapshotter.ts";
 
 /** How long a repair waits after the last snapshot has vanished, and after its own has failed, in ms. */
 const waitMs = 60_000;
@@ -36,7 +36,7 @@ export const repairedText = "The next start no longer needs the missing files";
 /** What {@link NeededFiles} needs. */
 export interface NeededFilesOptions extends Pick<ServerLogOptions, "dirs" | "logger" | "clock"> {
   readonly log: ServerLog;
-  readonly snapshots: SnapshotKeeper;
+  readonly snapshots: Snapshotter;
   /** @returns The newest txn in the tree, if the server serves; else -1. */
   findServedZxid(): Zxid;
   /** @returns A zxid that no snapshot of this server exceeds. */

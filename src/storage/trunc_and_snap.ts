@@ -47,7 +47,7 @@ import type { LoadedSnapshot } from "./recovery/recovery.ts";
 import { removeSyncMarker, writeSyncMarker } from "./recovery/sync_marker.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
-import type { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
+import type { Snapshotter } from "./snapshots/snapshotter.ts";
 
 /** What a leader has reported about its data. */
 export interface LeaderData {
@@ -64,7 +64,7 @@ export interface LeaderData {
 export interface TruncAndSnapOptions extends ServerLogOptions {
   readonly tree: DataTree;
   readonly log: ServerLog;
-  readonly snapshots: SnapshotKeeper;
+  readonly snapshots: Snapshotter;
   readonly committedLog: CommittedLog;
   /**
    * Makes the history and `currentEpoch` name no txn after `zxid`.

@@ -16,8 +16,8 @@ import { SnapshotWriter } from "./snapshot_writer.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import type { MemoryBudget } from "../../base/memory_budget.ts";
 
-/** What a {@link SnapshotKeeper} needs. */
-export interface SnapshotKeeperOptions extends DataFiles {
+/** What a {@link Snapshotter} needs. */
+export interface SnapshotterOptions extends DataFiles {
   readonly tree: DataTree;
   readonly budget: MemoryBudget;
   readonly clock: Clock;
@@ -53,8 +53,8 @@ export interface Replay {
 const logsPerSnapshot = 8;
 
 /** Takes snapshots in the background, one at a time, and purges old files. */
-export class SnapshotKeeper {
-  readonly #options: SnapshotKeeperOptions & ReceivedSnapshotOptions;
+export class Snapshotter {
+  readonly #options: SnapshotterOptions & ReceivedSnapshotOptions;
   readonly #purges: DiskQueue;
   #isPurgeWanted = false;
   /** Why the last snapshot could not be written; null if it was written, or was that of a start. */
@@ -64,7 +64,7 @@ export class SnapshotKeeper {
   #writing: { readonly writer: SnapshotWriter; onEnd(path: string | null): void } | null = null;
   #export: SnapshotExport | null = null;
 
-  constructor(options: SnapshotKeeperOptions) {
+  constructor(options: SnapshotterOptions) {
     this.#options = { ...options, directory: options.dirs.snapshots, queue: new DiskQueue(options.disk) };
     this.#purges = new DiskQueue(options.disk);
   }
