@@ -17,7 +17,7 @@ import {
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { ElectionPort, type ElectionPortHost } from "../../replication/election/election_port.ts";
-import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
+import type { MembershipTracker } from "../../replication/membership_tracker.ts";
 import type { Database } from "../../storage/database.ts";
 
 type Data = Pick<
@@ -56,7 +56,7 @@ export interface MemberElectionHost {
 export class MemberElection {
   readonly port: ElectionPort;
   readonly #driver: ElectionDriver;
-  readonly #members: MembershipKeeper;
+  readonly #members: MembershipTracker;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #host: MemberElectionHost;
@@ -73,7 +73,7 @@ export class MemberElection {
   constructor(
     self: ServerId,
     ensemble: EnsembleConfig & { readonly tickMs: number },
-    members: MembershipKeeper,
+    members: MembershipTracker,
     portHost: ElectionPortHost,
     database: Data,
     host: MemberElectionHost,

@@ -5,14 +5,14 @@ import {
   formatPlaintextPortWarning,
 } from "../../quorum/membership.ts";
 import type { ElectionPort } from "../../replication/election/election_port.ts";
-import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
+import type { MembershipTracker } from "../../replication/membership_tracker.ts";
 import type { QuorumPort } from "../../replication/leader/quorum_port.ts";
 import type { ServerCore } from "../server_core.ts";
 
 export interface MemberPortsOptions {
   readonly core: ServerCore;
   readonly ensemble: EnsembleConfig;
-  readonly members: MembershipKeeper;
+  readonly members: MembershipTracker;
   readonly election: ElectionPort;
   readonly quorum: QuorumPort;
 }

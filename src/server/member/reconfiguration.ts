@@ -16,7 +16,7 @@ import type { ServerId } from "../../quorum/quorum.ts";
 import type { FollowerMembership } from "../../replication/learner/learner_peer.ts";
 import type { LeaderPeer } from "../../replication/leader/leader_peer.ts";
 import type { LeaderMembership } from "../../replication/leader/leader_peer_options.ts";
-import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
+import type { MembershipTracker } from "../../replication/membership_tracker.ts";
 import type { Proposal } from "../../replication/proposal.ts";
 import type { ServerCore } from "../server_core.ts";
 import type { Replica } from "./replica.ts";
@@ -26,7 +26,7 @@ export interface ReconfigurationOptions {
   readonly self: ServerId;
   readonly core: ServerCore;
   readonly ensemble: EnsembleConfig;
-  readonly members: MembershipKeeper;
+  readonly members: MembershipTracker;
   readonly network: Network;
 }
 
@@ -41,7 +41,7 @@ export interface ReconfigurationOptions {
  */
 export class Reconfiguration implements LeaderMembership, FollowerMembership {
   readonly #options: ReconfigurationOptions;
-  readonly #members: MembershipKeeper;
+  readonly #members: MembershipTracker;
   readonly #host: Replica;
   /** The configuration that came with NEWLEADER. UPTODATE commits it. */
   #leaderConfig: string | null = null;

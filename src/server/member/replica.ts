@@ -11,7 +11,7 @@ import type { ServerId } from "../../quorum/quorum.ts";
 import type { LeaderPeer } from "../../replication/leader/leader_peer.ts";
 import { LearnerPeer, type LearnerPeerHost } from "../../replication/learner/learner_peer.ts";
 import type { LearnerRole } from "../../replication/learner/learner_role.ts";
-import { MembershipKeeper } from "../../replication/membership_keeper.ts";
+import { MembershipTracker } from "../../replication/membership_tracker.ts";
 import type { Recovered } from "../../storage/database.ts";
 import type { PeriodicTask } from "../periodic/periodic_tasks.ts";
 import type { DesignatedLeader, Facts } from "./lifecycle_events.ts";
@@ -54,7 +54,7 @@ export abstract class Replica<Peer extends LeaderPeer | LearnerPeer = LeaderPeer
   abstract readonly periodicTasks: readonly PeriodicTask[];
   protected readonly options: ReplicaOptions;
   readonly core: ServerCore;
-  readonly members: MembershipKeeper;
+  readonly members: MembershipTracker;
   protected readonly network: MemberNetwork;
   protected readonly reconfiguration: Reconfiguration;
   protected readonly readOnly: ReadOnlyFallback;
@@ -72,7 +72,7 @@ export abstract class Replica<Peer extends LeaderPeer | LearnerPeer = LeaderPeer
   constructor(options: ReplicaOptions, zooCfg?: string) {
     const { self, core, ensemble } = this.options = options;
     this.core = core;
-    const members = this.members = new MembershipKeeper({
+    const members = this.members = new MembershipTracker({
       self,
       config: ensemble,
       zooCfg,

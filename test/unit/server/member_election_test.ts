@@ -1,7 +1,7 @@
 /** A search for a leader that cannot end, and one that must not begin. */
 import { expect, test } from "bun:test";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
-import { MembershipKeeper } from "../../../src/replication/membership_keeper.ts";
+import { MembershipTracker } from "../../../src/replication/membership_tracker.ts";
 import { MemberElection, type MemberElectionHost } from "../../../src/server/member/member_election.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { emptyDisk, openDatabase } from "../../kit/databases.ts";
@@ -27,7 +27,7 @@ async function member(world: World, self: number, listed: readonly number[], war
   const cfg = ["dataDir=/data", "initLimit=5", "syncLimit=2", ...lines].join("\n");
   const config = load({ cfg, serverId: self }).config.ensemble!;
   const disk = new MemoryDisk();
-  const members = new MembershipKeeper({
+  const members = new MembershipTracker({
     self,
     config,
     zooCfg: undefined,

@@ -7,7 +7,7 @@ import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { Membership } from "../../../src/quorum/membership.ts";
 import { formatMembership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
-import { MembershipKeeper } from "../../../src/replication/membership_keeper.ts";
+import { MembershipTracker } from "../../../src/replication/membership_tracker.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { load } from "../../kit/load_config.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
@@ -57,8 +57,8 @@ function configOn(disk: MemoryDisk): EnsembleConfig {
 const logger = new RecordedLogger();
 
 /** Its writes end at once. */
-function keeperOn(disk: MemoryDisk, onRefused = () => {}): MembershipKeeper {
-  return new MembershipKeeper({
+function trackerOn(disk: MemoryDisk, onRefused = () => {}): MembershipTracker {
+  return new MembershipTracker({
     self: 1,
     config: configOn(disk),
     zooCfg,
@@ -70,13 +70,13 @@ function keeperOn(disk: MemoryDisk, onRefused = () => {}): MembershipKeeper {
 }
 
 /** Versions of the committed and of the last-seen membership. */
-const versions = ({ committed, lastSeen }: MembershipKeeper) => [committed.version, lastSeen.version];
+const versions = ({ committed, lastSeen }: MembershipTracker) => [committed.version, lastSeen.version];
 
 const v1 = makeZxid(1, 0);
 const v2 = makeZxid(2, 5);
 const v3 = makeZxid(3, 1);
 
-describe("a membership keeper", () => {
+describe("a membership tracker", () => {
   test("tells the others the address by which they know this server, where its own list has none", () => {
     const disk = diskWith();
     disk.put(
@@ -84,110 +84,110 @@ describe("a membership keeper", () => {
       new TextEncoder().encode(`${text}\nreconfigEnabled=true\n`.replace("=h1:", "=0.0.0.0:")),
     );
     logger.lines.length = 0;
-    const keeper = keeperOn(disk);
+    const tracker = trackerOn(disk);
     expect(logger.lines).toEqual([
       "warn This server lists itself by an address that no other server can connect to",
     ]);
-    expect(keeper.own!.addresses[0].host).toBe("0.0.0.0");
-    keeper.read(formatMembership(membership(0, [2, 3])), 2);
-    expect(keeper.own!.addresses[0].host).toBe("0.0.0.0");
-    keeper.read(formatMembership(membership(0, [1, 2, 3])), 2);
-    expect(formatMembership(keeper.committed)).toBe(formatMembership(membership(0, [1, 2, 3])));
-    expect([keeper.isChanging, keeper.listensOnAllAddresses]).toEqual([false, true]);
+    expect(tracker.own!.addresses[0].host).toBe("0.0.0.0");
+    tracker.read(formatMembership(membership(0, [2, 3])), 2);
+    expect(tracker.own!.addresses[0].host).toBe("0.0.0.0");
+    tracker.read(formatMembership(membership(0, [1, 2, 3])), 2);
+    expect(formatMembership(tracker.committed)).toBe(formatMembership(membership(0, [1, 2, 3])));
+    expect([tracker.isChanging, tracker.listensOnAllAddresses]).toEqual([false, true]);
   });
 
   test("counts by both memberships from a proposal to its commit, and by the new one then", () => {
-    const keeper = keeperOn(diskWith());
-    expect([keeper.isChanging, versions(keeper)]).toEqual([false, [0, 0]]);
-    keeper.propose(membership(v2, [1, 4, 5]));
-    expect([keeper.isChanging, versions(keeper)]).toEqual([true, [0, v2]]);
-    expect(keeper.quorums.map(({ voters }) => voters)).toEqual([[1, 2, 3], [1, 4, 5]]);
-    expect(keeper.toElectionMembership().quorums).toHaveLength(2);
-    expect([keeper.find(2)?.id, keeper.find(4)?.id, keeper.find(9)]).toEqual([2, 4, undefined]);
-    expect(keeper.commit(keeper.lastSeen)).toBe(true);
-    expect([keeper.isChanging, versions(keeper)]).toEqual([false, [v2, v2]]);
-    expect(keeper.quorums.map(({ voters }) => voters)).toEqual([[1, 4, 5]]);
-    expect(keeper.find(2)).toBeUndefined();
+    const tracker = trackerOn(diskWith());
+    expect([tracker.isChanging, versions(tracker)]).toEqual([false, [0, 0]]);
+    tracker.propose(membership(v2, [1, 4, 5]));
+    expect([tracker.isChanging, versions(tracker)]).toEqual([true, [0, v2]]);
+    expect(tracker.quorums.map(({ voters }) => voters)).toEqual([[1, 2, 3], [1, 4, 5]]);
+    expect(tracker.toElectionMembership().quorums).toHaveLength(2);
+    expect([tracker.find(2)?.id, tracker.find(4)?.id, tracker.find(9)]).toEqual([2, 4, undefined]);
+    expect(tracker.commit(tracker.lastSeen)).toBe(true);
+    expect([tracker.isChanging, versions(tracker)]).toEqual([false, [v2, v2]]);
+    expect(tracker.quorums.map(({ voters }) => voters)).toEqual([[1, 4, 5]]);
+    expect(tracker.find(2)).toBeUndefined();
   });
 
   test("goes by versions: what is older, or the same again, changes nothing", () => {
-    const keeper = keeperOn(diskWith());
-    keeper.commit(membership(v2, [1, 2, 3, 4]));
+    const tracker = trackerOn(diskWith());
+    tracker.commit(membership(v2, [1, 2, 3, 4]));
     for (const version of [0, v1, v2]) {
-      keeper.propose(membership(version, [7, 8, 9]));
-      expect(keeper.commit(membership(version, [7, 8, 9]))).toBe(false);
-      if (version < v2) keeper.adopt(membership(version, [7, 8, 9]));
+      tracker.propose(membership(version, [7, 8, 9]));
+      expect(tracker.commit(membership(version, [7, 8, 9]))).toBe(false);
+      if (version < v2) tracker.adopt(membership(version, [7, 8, 9]));
     }
-    expect([versions(keeper), keeper.quorums.length]).toEqual([[v2, v2], 1]);
-    keeper.propose(membership(v3, [1, 2]));
-    keeper.propose(membership(v2 + 1, [7, 8, 9]));
-    expect(versions(keeper)).toEqual([v2, v3]);
+    expect([versions(tracker), tracker.quorums.length]).toEqual([[v2, v2], 1]);
+    tracker.propose(membership(v3, [1, 2]));
+    tracker.propose(membership(v2 + 1, [7, 8, 9]));
+    expect(versions(tracker)).toEqual([v2, v3]);
   });
 
   test("keeps a newer proposal when an older one is committed", () => {
-    const keeper = keeperOn(diskWith());
-    keeper.propose(membership(v3, [1, 2]));
-    expect(keeper.commit(membership(v2, [1, 2, 4]))).toBe(true);
-    expect(versions(keeper)).toEqual([v2, v3]);
+    const tracker = trackerOn(diskWith());
+    tracker.propose(membership(v3, [1, 2]));
+    expect(tracker.commit(membership(v2, [1, 2, 4]))).toBe(true);
+    expect(versions(tracker)).toEqual([v2, v3]);
   });
 
   test("forgets a proposal that its leader does not know", () => {
     const disk = diskWith();
-    const keeper = keeperOn(disk);
-    keeper.commit(membership(v1, [1, 2, 3]));
-    keeper.propose(membership(v3, [1, 4, 5]));
+    const tracker = trackerOn(disk);
+    tracker.commit(membership(v1, [1, 2, 3]));
+    tracker.propose(membership(v3, [1, 4, 5]));
     expect(configOn(disk).lastSeen?.version).toBe(v3);
     // The leader's own was committed here before.
-    keeper.adopt(membership(v1, [1, 2, 3]));
-    expect([versions(keeper), keeper.isChanging, keeper.quorums.length]).toEqual([[v1, v1], false, 1]);
+    tracker.adopt(membership(v1, [1, 2, 3]));
+    expect([versions(tracker), tracker.isChanging, tracker.quorums.length]).toEqual([[v1, v1], false, 1]);
     expect(configOn(disk).lastSeen).toBeUndefined();
     // The leader knows another one that is not committed yet.
-    keeper.propose(membership(v3, [1, 4, 5]));
-    keeper.adopt(membership(v2, [1, 2, 6]));
-    expect([versions(keeper), keeper.quorums.map(({ voters }) => voters)]).toEqual([
+    tracker.propose(membership(v3, [1, 4, 5]));
+    tracker.adopt(membership(v2, [1, 2, 6]));
+    expect([versions(tracker), tracker.quorums.map(({ voters }) => voters)]).toEqual([
       [v1, v2],
       [[1, 2, 3], [1, 2, 6]],
     ]);
     expect(configOn(disk).lastSeen?.version).toBe(v2);
-    keeper.adopt(membership(v3 + 1, [1]));
-    expect(versions(keeper)).toEqual([v1, v3 + 1]);
+    tracker.adopt(membership(v3 + 1, [1]));
+    expect(versions(tracker)).toEqual([v1, v3 + 1]);
   });
 
   test("counts what its data says beside the files, which may be behind", () => {
     const disk = diskWith();
-    const keeper = keeperOn(disk);
-    keeper.commit(membership(v1, [1, 2, 3]));
-    keeper.remember(membership(v2, [2, 3]), false);
-    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v1, v2], v1]);
+    const tracker = trackerOn(disk);
+    tracker.commit(membership(v1, [1, 2, 3]));
+    tracker.remember(membership(v2, [2, 3]), false);
+    expect([versions(tracker), tracker.visibleMembership(false).version]).toEqual([[v1, v2], v1]);
     expect(configOn(disk).lastSeen?.version).toBe(v2);
-    keeper.remember(membership(v1, [1, 2, 3]), false);
-    expect(versions(keeper)).toEqual([v1, v2]);
+    tracker.remember(membership(v1, [1, 2, 3]), false);
+    expect(versions(tracker)).toEqual([v1, v2]);
   });
 
   test("takes an operator's list before what the data says, until a peer tells of one older than that", () => {
     const disk = diskWith();
-    const keeper = keeperOn(disk);
-    keeper.remember(membership(v2, [2, 3]), true);
-    expect([versions(keeper), keeper.visibleMembership(false).version, keeper.quorums.length]).toEqual([
+    const tracker = trackerOn(disk);
+    tracker.remember(membership(v2, [2, 3]), true);
+    expect([versions(tracker), tracker.visibleMembership(false).version, tracker.quorums.length]).toEqual([
       [0, 0],
       v2,
       1,
     ]);
-    expect(keeper.commit(membership(v1, [1, 2, 3]))).toBe(true);
-    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v1, v2], v1]);
-    expect(keeper.quorums.map(({ voters }) => voters)).toEqual([[1, 2, 3], [2, 3]]);
+    expect(tracker.commit(membership(v1, [1, 2, 3]))).toBe(true);
+    expect([versions(tracker), tracker.visibleMembership(false).version]).toEqual([[v1, v2], v1]);
+    expect(tracker.quorums.map(({ voters }) => voters)).toEqual([[1, 2, 3], [2, 3]]);
     disk.loseUnsynced();
-    expect(versions(keeperOn(disk))).toEqual([v1, v2]);
+    expect(versions(trackerOn(disk))).toEqual([v1, v2]);
   });
 
   test("forgets what the data says when a peer or a leader knows better", () => {
     for (const newer of [v2, v3]) {
-      const told = keeperOn(diskWith());
+      const told = trackerOn(diskWith());
       told.remember(membership(v2, [2, 3]), true);
       told.commit(membership(newer, [1, 2, 4]));
       expect([versions(told), told.visibleMembership(false).version]).toEqual([[newer, newer], newer]);
     }
-    const led = keeperOn(diskWith());
+    const led = trackerOn(diskWith());
     led.remember(membership(v2, [2, 3]), true);
     led.adopt(membership(v1, [1, 2, 3]));
     led.commit(membership(v1, [1, 2, 3]));
@@ -196,84 +196,84 @@ describe("a membership keeper", () => {
 
   test("counts what the data says even if the disk does not take it", () => {
     const disk = diskWith();
-    const keeper = keeperOn(disk);
-    keeper.remember(membership(v2, [2, 3]), true);
+    const tracker = trackerOn(disk);
+    tracker.remember(membership(v2, [2, 3]), true);
     disk.fault = () => "ENOSPC";
-    keeper.commit(membership(v1, [1, 2, 3]));
-    expect(versions(keeper)).toEqual([v1, v2]);
+    tracker.commit(membership(v1, [1, 2, 3]));
+    expect(versions(tracker)).toEqual([v1, v2]);
   });
 
   test("shows a proposal that the disk does not take, so that the data says it, until its end is decided", () => {
     const disk = diskWith();
     let refusals = 0;
-    const keeper = keeperOn(disk, () => refusals++);
-    keeper.commit(membership(v1, [1, 2, 3]));
+    const tracker = trackerOn(disk, () => refusals++);
+    tracker.commit(membership(v1, [1, 2, 3]));
     disk.fault = () => "ENOSPC";
-    keeper.propose(membership(v2, [1, 4, 5]));
-    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v1, v2], v2]);
-    expect(keeper.visibleMembership(true).version).toBe(v1);
-    keeper.propose(membership(v3, [1, 4]));
-    expect(keeper.visibleMembership(false).version).toBe(v3);
+    tracker.propose(membership(v2, [1, 4, 5]));
+    expect([versions(tracker), tracker.visibleMembership(false).version]).toEqual([[v1, v2], v2]);
+    expect(tracker.visibleMembership(true).version).toBe(v1);
+    tracker.propose(membership(v3, [1, 4]));
+    expect(tracker.visibleMembership(false).version).toBe(v3);
     disk.fault = null;
     // Whoever is told of it again may not ack it before.
-    keeper.propose(membership(v3, [1, 4]));
-    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v1, v3], v1]);
-    expect(versions(keeperOn(disk))).toEqual([v1, v3]);
+    tracker.propose(membership(v3, [1, 4]));
+    expect([versions(tracker), tracker.visibleMembership(false).version]).toEqual([[v1, v3], v1]);
+    expect(versions(trackerOn(disk))).toEqual([v1, v3]);
     disk.fault = () => "ENOSPC";
-    keeper.adopt(membership(v2, [1, 4, 5]));
-    expect(keeper.visibleMembership(false).version).toBe(v2);
-    keeper.commit(membership(v2, [1, 4, 5]));
-    expect([versions(keeper), keeper.visibleMembership(false).version]).toEqual([[v2, v2], v2]);
+    tracker.adopt(membership(v2, [1, 4, 5]));
+    expect(tracker.visibleMembership(false).version).toBe(v2);
+    tracker.commit(membership(v2, [1, 4, 5]));
+    expect([versions(tracker), tracker.visibleMembership(false).version]).toEqual([[v2, v2], v2]);
     // Three proposals must not be acked. A commit needs no file.
     expect(refusals).toBe(3);
   });
 
   test("lets those lead that the committed membership lets", () => {
-    const keeper = keeperOn(diskWith());
-    const leading = () => [1, 2, 4].map((id) => keeper.mayLead(id));
-    keeper.propose(membership(v1, [2, 3, 4], [1]));
+    const tracker = trackerOn(diskWith());
+    const leading = () => [1, 2, 4].map((id) => tracker.mayLead(id));
+    tracker.propose(membership(v1, [2, 3, 4], [1]));
     expect(leading()).toEqual([true, true, false]);
-    keeper.commit(keeper.lastSeen);
+    tracker.commit(tracker.lastSeen);
     expect(leading()).toEqual([false, true, true]);
   });
 
   test("says what this server is by the committed membership", () => {
-    const keeper = keeperOn(diskWith());
-    expect(keeper.toElectionMembership()).toMatchObject({ self: 1, selfVotes: true, selfObserves: false });
-    expect(keeper.toElectionMembership().weightOf(1)).toBe(1);
-    keeper.propose(membership(v1, [2, 3], [1]));
-    expect(keeper.own?.observer).toBe(false);
-    keeper.commit(keeper.lastSeen);
-    expect(keeper.own?.observer).toBe(true);
-    expect(keeper.toElectionMembership()).toMatchObject({ selfVotes: false, selfObserves: true });
-    expect(keeper.toElectionMembership().configText).toBe(formatMembership(membership(v1, [2, 3], [1])));
-    keeper.commit(membership(v2, [2, 3]));
-    expect(keeper.own).toBeUndefined();
-    expect(keeper.toElectionMembership()).toMatchObject({ selfVotes: false, selfObserves: false });
+    const tracker = trackerOn(diskWith());
+    expect(tracker.toElectionMembership()).toMatchObject({ self: 1, selfVotes: true, selfObserves: false });
+    expect(tracker.toElectionMembership().weightOf(1)).toBe(1);
+    tracker.propose(membership(v1, [2, 3], [1]));
+    expect(tracker.own?.observer).toBe(false);
+    tracker.commit(tracker.lastSeen);
+    expect(tracker.own?.observer).toBe(true);
+    expect(tracker.toElectionMembership()).toMatchObject({ selfVotes: false, selfObserves: true });
+    expect(tracker.toElectionMembership().configText).toBe(formatMembership(membership(v1, [2, 3], [1])));
+    tracker.commit(membership(v2, [2, 3]));
+    expect(tracker.own).toBeUndefined();
+    expect(tracker.toElectionMembership()).toMatchObject({ selfVotes: false, selfObserves: false });
   });
 
   test("keeps this server's addresses while it is no member", () => {
-    const keeper = keeperOn(diskWith());
-    keeper.commit(membership(v1, [2, 3]));
-    expect(keeper.own).toBeUndefined();
-    expect(keeper.find(1)?.addresses[0].host).toBe("h1");
+    const tracker = trackerOn(diskWith());
+    tracker.commit(membership(v1, [2, 3]));
+    expect(tracker.own).toBeUndefined();
+    expect(tracker.find(1)?.addresses[0].host).toBe("h1");
     const moved = parseMembershipText(
       `${lines([2, 3]).join("\n")}\nserver.1=elsewhere:1:2\nversion=200000000`,
     );
-    keeper.commit(moved);
-    keeper.commit(membership(v3, [2, 3]));
-    expect(keeper.find(1)?.addresses[0].host).toBe("elsewhere");
+    tracker.commit(moved);
+    tracker.commit(membership(v3, [2, 3]));
+    expect(tracker.find(1)?.addresses[0].host).toBe("elsewhere");
   });
 
   test("changes nothing, and no file, without reconfigEnabled", () => {
     const disk = diskWith(false);
-    const keeper = keeperOn(disk);
+    const tracker = trackerOn(disk);
     const before = [...disk.files().keys()];
-    keeper.backUp();
-    keeper.propose(membership(v1, [1, 4, 5]));
-    keeper.adopt(membership(v1, [1, 4, 5]));
-    expect(keeper.commit(membership(v1, [1, 4, 5]))).toBe(false);
-    expect([keeper.isChangeable, versions(keeper), [...disk.files().keys()]]).toEqual([
+    tracker.backUp();
+    tracker.propose(membership(v1, [1, 4, 5]));
+    tracker.adopt(membership(v1, [1, 4, 5]));
+    expect(tracker.commit(membership(v1, [1, 4, 5]))).toBe(false);
+    expect([tracker.isChangeable, versions(tracker), [...disk.files().keys()]]).toEqual([
       false,
       [0, 0],
       before,
@@ -282,7 +282,7 @@ describe("a membership keeper", () => {
 
   test("keeps changes in memory where there is no zoo.cfg", () => {
     const disk = diskWith();
-    const keeper = new MembershipKeeper({
+    const tracker = new MembershipTracker({
       self: 1,
       config: configOn(disk),
       zooCfg: undefined,
@@ -292,60 +292,60 @@ describe("a membership keeper", () => {
       onRefused() {},
     });
     const calls = disk.calls;
-    keeper.backUp();
-    keeper.propose(membership(v1, [1, 4, 5]));
-    keeper.commit(keeper.lastSeen);
-    expect([versions(keeper), disk.calls]).toEqual([[v1, v1], calls]);
+    tracker.backUp();
+    tracker.propose(membership(v1, [1, 4, 5]));
+    tracker.commit(tracker.lastSeen);
+    expect([versions(tracker), disk.calls]).toEqual([[v1, v1], calls]);
   });
 });
 
 describe("what the next start knows", () => {
   test("is what was proposed, or committed, once that is told", () => {
     const disk = diskWith();
-    const first = keeperOn(disk);
+    const first = trackerOn(disk);
     // The first leader's epoch gives the membership of the zoo.cfg a version, and a file of its own.
     first.commit(membership(v1, [1, 2, 3]));
     first.propose(membership(v2, [1, 4, 5]));
     disk.loseUnsynced();
-    const again = keeperOn(disk);
+    const again = trackerOn(disk);
     expect([versions(again), again.quorums.map(({ voters }) => voters)]).toEqual([
       [v1, v2],
       [[1, 2, 3], [1, 4, 5]],
     ]);
     again.commit(again.lastSeen);
     disk.loseUnsynced();
-    const third = keeperOn(disk);
+    const third = trackerOn(disk);
     expect([versions(third), third.quorums.map(({ voters }) => voters)]).toEqual([[v2, v2], [[1, 4, 5]]]);
     third.propose(membership(v3, [1, 2]));
     third.adopt(membership(v2, [1, 4, 5]));
     disk.loseUnsynced();
-    expect(versions(keeperOn(disk))).toEqual([v2, v2]);
+    expect(versions(trackerOn(disk))).toEqual([v2, v2]);
   });
 
   slowTest("is the state before or after, whichever call is the last before a crash", () => {
     /** What happens, and the versions that may be known when the machine stops meanwhile. */
-    const changes: readonly [(keeper: MembershipKeeper) => void, readonly string[]][] = [
-      [(keeper) => keeper.propose(membership(v3, [1, 4])), [`${v1},${v2}`, `${v1},${v3}`]],
-      [(keeper) => keeper.commit(keeper.lastSeen), [`${v1},${v2}`, `${v2},${v2}`]],
-      [(keeper) => keeper.commit(membership(v1 + 1, [1, 2, 3])), [`${v1},${v2}`, `${v1 + 1},${v2}`]],
-      [(keeper) => keeper.adopt(keeper.committed), [`${v1},${v2}`, `${v1},${v1}`]],
+    const changes: readonly [(tracker: MembershipTracker) => void, readonly string[]][] = [
+      [(tracker) => tracker.propose(membership(v3, [1, 4])), [`${v1},${v2}`, `${v1},${v3}`]],
+      [(tracker) => tracker.commit(tracker.lastSeen), [`${v1},${v2}`, `${v2},${v2}`]],
+      [(tracker) => tracker.commit(membership(v1 + 1, [1, 2, 3])), [`${v1},${v2}`, `${v1 + 1},${v2}`]],
+      [(tracker) => tracker.adopt(tracker.committed), [`${v1},${v2}`, `${v1},${v1}`]],
     ];
     for (const [change, allowed] of changes) {
       for (let good = 0, isDone = false; !isDone; good++) {
         for (const loss of ["order", "sectors"] as const) {
           const disk = diskWith();
-          const keeper = keeperOn(disk);
-          keeper.commit(membership(v1, [1, 2, 3, 4]));
-          keeper.propose(membership(v2, [1, 2, 4]));
+          const tracker = trackerOn(disk);
+          tracker.commit(membership(v1, [1, 2, 3, 4]));
+          tracker.propose(membership(v2, [1, 2, 4]));
           const before = disk.calls;
           disk.fault = ({ index }) => index >= before + good ? "EIO" : null;
-          change(keeper);
+          change(tracker);
           isDone = disk.calls <= before + good;
           disk.fault = null;
           // Until the machine stops, the server goes by what it was told.
-          expect(`${versions(keeper)}`).toBe(allowed[1]);
+          expect(`${versions(tracker)}`).toBe(allowed[1]);
           disk.crash(seededRandom(good), loss);
-          expect(isDone ? allowed.slice(1) : allowed).toContain(`${versions(keeperOn(disk))}`);
+          expect(isDone ? allowed.slice(1) : allowed).toContain(`${versions(trackerOn(disk))}`);
         }
       }
     }
@@ -362,24 +362,24 @@ describe("a txn", () => {
   const reconfig = (data: string | null) =>
     entry({
       type: OpCode.reconfig,
-      path: "/zookeeper/config",
+      path: "/zootracker/config",
       data: data === null ? null : new TextEncoder().encode(data),
       version: -1,
     });
 
   test("of a reconfiguration brings a membership, others none", () => {
-    const keeper = keeperOn(diskWith());
+    const tracker = trackerOn(diskWith());
     const proposed = membership(v2, [1, 2, 7]);
-    expect(keeper.readProposedMembership(reconfig(formatMembership(proposed)), 2)).toEqual(proposed);
-    expect(keeper.readProposedMembership(reconfig(null), 2)).toBeNull();
-    expect(keeper.readProposedMembership(entry(create("/zookeeper/config")), 2)).toBeNull();
+    expect(tracker.readProposedMembership(reconfig(formatMembership(proposed)), 2)).toEqual(proposed);
+    expect(tracker.readProposedMembership(reconfig(null), 2)).toBeNull();
+    expect(tracker.readProposedMembership(entry(create("/zootracker/config")), 2)).toBeNull();
   });
 
   test("whose text is none is told of, and brings nothing", () => {
-    const keeper = keeperOn(diskWith());
+    const tracker = trackerOn(diskWith());
     logger.lines.length = 0;
-    expect(keeper.readProposedMembership(reconfig("server.1=nonsense\nversion=1"), 2)).toBeNull();
-    expect(keeper.read("", 3)).toBeNull();
+    expect(tracker.readProposedMembership(reconfig("server.1=nonsense\nversion=1"), 2)).toBeNull();
+    expect(tracker.read("", 3)).toBeNull();
     expect(logger.lines).toEqual([
       "warn A server sent an invalid configuration",
       "warn A server sent an invalid configuration",

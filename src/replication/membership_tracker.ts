@@ -23,7 +23,7 @@ import type { DiskWork, WorkDone } from "../storage/disk_work.ts";
 import { DynamicConfig } from "../storage/dynamic_config.ts";
 import type { LoggedEntry } from "../consensus/committed_log.ts";
 
-export interface MembershipKeeperOptions {
+export interface MembershipTrackerOptions {
   readonly self: ServerId;
   readonly config: EnsembleConfig;
   /** Absolute path of zoo.cfg. If undefined, membership changes are kept in memory only. */
@@ -47,11 +47,11 @@ export interface MembershipKeeperOptions {
  *
  * Without `reconfigEnabled` both are always the server list of zoo.cfg.
  */
-export class MembershipKeeper {
+export class MembershipTracker {
   readonly isChangeable: boolean;
   /** True if this server's line has a wildcard host. It stays true once the server learns its address. */
   readonly listensOnAllAddresses: boolean;
-  readonly #options: MembershipKeeperOptions;
+  readonly #options: MembershipTrackerOptions;
   readonly #self: ServerId;
   readonly #logger: Logger;
   readonly #files: DynamicConfig | null;
@@ -70,7 +70,7 @@ export class MembershipKeeper {
    */
   #ownLast: EnsembleMember | undefined;
 
-  constructor(options: MembershipKeeperOptions) {
+  constructor(options: MembershipTrackerOptions) {
     const { self, config, zooCfg, logger } = options;
     this.#options = options;
     this.#self = self;
@@ -176,7 +176,7 @@ export class MembershipKeeper {
   }
 
   /**
-   * The membership for `/zookeeper/config` in the tree. It is never older than the one in the data, so that
+   * The membership for `/zootracker/config` in the tree. It is never older than the one in the data, so that
    * the next snapshot has it too.
    *
    * @param isServing While clients can read the tree, it must not show a membership that may never be
