@@ -6,7 +6,7 @@ import type { ServerId } from "../quorum/quorum.ts";
 import { ElectedLeader } from "./elected_leader.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes, InitialVote } from "./election_host.ts";
 import { LookingServers } from "./looking_servers.ts";
-import { claimsLeadership, isQuorum, type Votes } from "./tally.ts";
+import { claimsLeadership, isQuorum, type Tally } from "./tally.ts";
 import {
   abstainingZxid,
   beats,
@@ -72,9 +72,9 @@ export class Election {
   /**
    * Votes of this round. A server that is not a candidate has no round of its own, and keeps those of all.
    */
-  #received: Votes = new Map();
+  #received: Tally = new Map();
   /** Votes of servers that have a leader, from any round, since this server started to look. */
-  #settled: Votes = new Map();
+  #settled: Tally = new Map();
   /**
    * Voters that abstain, in this round and all later ones. Nobody waits for their votes, which come only
    * after others, if at all. They are told the result.
@@ -422,7 +422,7 @@ export class Election {
   }
 
   /** Only a server that knows every txn it has acknowledged may help a leader reach a quorum. */
-  #settledVotesWithOwn(vote: HeardVote, nowMs: number): Votes {
+  #settledVotesWithOwn(vote: HeardVote, nowMs: number): Tally {
     const { isCandidate, peerEpoch, awaitsAllUntilMs } = this.#initial!;
     const { self } = this.#membership;
     const mayJoin = isCandidate && 0 < peerEpoch && peerEpoch <= vote.peerEpoch && vote.leader !== self;
@@ -431,7 +431,7 @@ export class Election {
   }
 
   /** True if a quorum has this vote's leader, and the leader says that it leads. */
-  #isDecisive(votes: Votes, vote: HeardVote): boolean {
+  #isDecisive(votes: Tally, vote: HeardVote): boolean {
     const { self, quorums } = this.#membership;
     if (vote.leader !== self) {
       // To follow decides nothing, so a quorum of one membership suffices: this server may know a proposed

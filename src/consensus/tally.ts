@@ -5,7 +5,7 @@ import type { Quorum, ServerId } from "../quorum/quorum.ts";
 import { type HeardVote, sameVote } from "./vote.ts";
 
 /** The latest vote of each server. Bound: one entry per voter. */
-export type Votes = Map<ServerId, HeardVote>;
+export type Tally = Map<ServerId, HeardVote>;
 
 /**
  * True if the servers that agree with `vote` are a quorum in each of `quorums`. There is normally one. During
@@ -14,7 +14,7 @@ export type Votes = Map<ServerId, HeardVote>;
  *
  * @see Apache's FastLeaderElection.getVoteTracker
  */
-export function isQuorum(votes: Votes, vote: HeardVote, quorums: readonly Quorum[]): boolean {
+export function isQuorum(votes: Tally, vote: HeardVote, quorums: readonly Quorum[]): boolean {
   const agreeing = new Set<ServerId>();
   for (const [sid, other] of votes) if (sameVote(vote, other)) agreeing.add(sid);
   return quorums.every((quorum) => quorum.contains(agreeing));
@@ -26,6 +26,6 @@ export function isQuorum(votes: Votes, vote: HeardVote, quorums: readonly Quorum
  *
  * @see Apache's FastLeaderElection.checkLeader
  */
-export function claimsLeadership(votes: Votes, leader: ServerId): boolean {
+export function claimsLeadership(votes: Tally, leader: ServerId): boolean {
   return votes.get(leader)?.state === "LEADING";
 }
