@@ -31,7 +31,7 @@ import { NeededFiles } from "./needed_files.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
 import { promoteOrRemovePendingLogs } from "./recovery/pending_log.ts";
-import { type LeaderData, type OldData, TruncAndSnap } from "./trunc_and_snap.ts";
+import { type DataBeforeSync, type LeaderData, TruncAndSnap } from "./trunc_and_snap.ts";
 
 /** Callbacks through which a {@link Database} tells its server what happened to the txns. */
 export type DatabaseEffects =
@@ -72,7 +72,7 @@ type Use =
   /** The tree has only committed txns. */
   | { readonly name: "serving" }
   /** A TRUNC or SNAP is changing the files. Until it ends, this server reports its old data to others. */
-  | { readonly name: "changing"; readonly old: OldData };
+  | { readonly name: "changing"; readonly old: DataBeforeSync };
 
 /**
  * The state of a server in memory and on disk: the tree, txn log, snapshots and epochs, and the newest
@@ -510,7 +510,10 @@ export class Database {
   }
 
   /** Queues a TRUNC or SNAP behind the pending txns, and sets {@link isChanging} until it ends. */
-  #queueTruncOrSnap<Result>(makeWork: (old: OldData) => DiskWork<Result>, done: WorkDone<Result>): void {
+  #queueTruncOrSnap<Result>(
+    makeWork: (old: DataBeforeSync) => DiskWork<Result>,
+    done: WorkDone<Result>,
+  ): void {
     assert(this.#use.name === "idle", "a TRUNC or SNAP begins only while the database is idle");
     const old = { summary: this.summary, damage: this.#damage };
     this.#use = { name: "changing", old };

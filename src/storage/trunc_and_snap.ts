@@ -81,7 +81,7 @@ export interface TruncAndSnapOptions extends ServerLogOptions {
 }
 
 /** The data of this server before a TRUNC or SNAP. */
-export interface OldData {
+export interface DataBeforeSync {
   readonly summary: DataSummary;
   readonly damage: DataVerdict | null;
 }
@@ -105,7 +105,7 @@ export class TruncAndSnap {
   // Handling of a TRUNC.
 
   /** @returns False if the data on disk is damaged, or does not contain the state at `zxid`. */
-  *truncate(zxid: Zxid, old: OldData, leader: HistoryUpTo | undefined): DiskWork<boolean> {
+  *truncate(zxid: Zxid, old: DataBeforeSync, leader: HistoryUpTo | undefined): DiskWork<boolean> {
     const { config, log, snapshots, logger, trace } = this.#options;
     const entryBytesMax = config.limits.fieldBytesMax;
     this.stopSnapshots();
@@ -141,7 +141,7 @@ export class TruncAndSnap {
   }
 
   /** Replaces the files with the tree that came from a leader. */
-  *replace(old: OldData, leader: LeaderData): DiskWork {
+  *replace(old: DataBeforeSync, leader: LeaderData): DiskWork {
     const { dirs, tree: { lastProcessedZxid: zxid, digestMismatches }, log, committedLog, trace } =
       this.#options;
     // After a mismatch, the old files may be the only ones with the right znodes.
@@ -184,7 +184,7 @@ export class TruncAndSnap {
 
   /** @returns The result of {@link #completeSnapshot}. */
   *#replaceInvalidData(
-    { damage }: OldData,
+    { damage }: DataBeforeSync,
     leader: LeaderData,
     moved: MovedFiles,
   ): DiskWork<ReceivedSnapshot | null> {
@@ -252,7 +252,7 @@ export class TruncAndSnap {
     yield* promoteOrRemovePendingLogs(dirs);
   }
 
-  #logReplacement({ summary }: OldData, { data, replaces }: LeaderData, moved: MovedFiles): void {
+  #logReplacement({ summary }: DataBeforeSync, { data, replaces }: LeaderData, moved: MovedFiles): void {
     const { tree, logger } = this.#options;
     const oldFiles = moved.directories.join(" and ") || "none";
     const zxid = `0x${zxidToHex(tree.lastProcessedZxid)}`;
@@ -288,12 +288,12 @@ export class TruncAndSnap {
 }
 
 /** True if the leader's history proves that the files here are not the last copy of any txn. */
-function isRedundant(old: OldData, { data, replaces }: LeaderData): boolean {
+function isRedundant(old: DataBeforeSync, { data, replaces }: LeaderData): boolean {
   const lastEpoch = epochOf(old.summary.zxid);
   const isProof = data?.history.some(({ epoch }) => epoch === lastEpoch) === true;
   return isProof && old.damage === null && !replaces && isContainedInLeaderHistory(old, data);
 }
 
-function isContainedInLeaderHistory({ summary }: OldData, leader: HistoryUpTo | undefined): boolean {
+function isContainedInLeaderHistory({ summary }: DataBeforeSync, leader: HistoryUpTo | undefined): boolean {
   return leader !== undefined && compareHistories(asFullyCommitted(summary), leader) === "contains";
 }
