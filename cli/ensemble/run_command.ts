@@ -6,10 +6,10 @@ import { writeErr } from "../lib/kit/output.ts";
 import {
   ChildCommand,
   type CommandSignal,
-  getSignalExitCode,
   isTerminationSignal,
   SignalListener,
 } from "../lib/kit/process/child_command.ts";
+import { getSignalExitCode } from "../lib/kit/process/interruption.ts";
 import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
 import type { EnsembleFlags } from "./flags.ts";
 

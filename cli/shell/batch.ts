@@ -1,6 +1,6 @@
 /** Output and signal handling for all non-interactive shells. */
 import { isTerminal } from "../../src/io/process/is_terminal.ts";
-import { signalToExitCode } from "../lib/kit/process/interruption.ts";
+import { getSignalExitCode } from "../lib/kit/process/interruption.ts";
 import { listStopSignals } from "../lib/kit/process/stop_signals.ts";
 import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { Output } from "./output.ts";
@@ -40,7 +40,7 @@ export async function runBatch(
   for (const signal of listStopSignals()) {
     process.on(signal, () => {
       // SIGTERM exits with the same code as Ctrl-C.
-      const exitCode = signalExit ??= signalToExitCode(signal === "SIGTERM" ? "SIGINT" : signal);
+      const exitCode = signalExit ??= getSignalExitCode(signal === "SIGTERM" ? "SIGINT" : signal);
       shell.interrupt();
       void shell.idle.then(() => stopped.resolve(exitCode));
     });

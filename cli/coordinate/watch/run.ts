@@ -10,10 +10,10 @@ import {
 import {
   ChildCommand,
   type CommandSignal,
-  getSignalExitCode,
   isTerminationSignal,
   SignalListener,
 } from "../../lib/kit/process/child_command.ts";
+import { getSignalExitCode } from "../../lib/kit/process/interruption.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { openSessionFromFlags, reopenSessionFromFlags } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";

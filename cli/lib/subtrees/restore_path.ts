@@ -3,7 +3,7 @@ import { withChroot } from "../../../src/client/connection_string.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { CliError } from "../kit/errors.ts";
 import { LineOutput, writeErr, writeOut } from "../kit/output.ts";
-import { interruptedTooLate, Interruption, signalToExitCode } from "../kit/process/interruption.ts";
+import { getSignalExitCode, interruptedTooLate, Interruption } from "../kit/process/interruption.ts";
 import { listStopSignals } from "../kit/process/stop_signals.ts";
 import { formatCount } from "../kit/text/quantities.ts";
 import { progressLine } from "../kit/text/reading_progress.ts";
@@ -110,7 +110,7 @@ async function delaySignals(work: (interruption: Interruption) => Promise<void>)
   if (received === undefined) return;
   process.kill(process.pid, received);
   // A signal does not kill the first process of a container.
-  process.exit(signalToExitCode(received));
+  process.exit(getSignalExitCode(received));
 }
 
 function printNotice(sentence: string): void {

@@ -2,7 +2,7 @@ import { ConnectionLossError, SessionExpiredError } from "../../../mod.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { isTerminal } from "../../../src/io/process/is_terminal.ts";
 import { ensembleDirFromEnv } from "../../lib/kit/local_ensemble.ts";
-import { signalToExitCode } from "../../lib/kit/process/interruption.ts";
+import { getSignalExitCode } from "../../lib/kit/process/interruption.ts";
 import { isInForeground } from "../../lib/kit/process/job_control.ts";
 import { listStopSignals } from "../../lib/kit/process/stop_signals.ts";
 import { showText } from "../../lib/kit/text/show.ts";
@@ -141,7 +141,7 @@ class Terminal implements ShellOutput {
     if (this.#runner.isInTransaction) this.print("There was no commit, so the transaction wrote nothing\n");
     const closed = this.#session.close().then(() => this.keepUp());
     await Promise.race([closed, this.#signalled.promise.then(() => awaitWithTimeout(closed, lastCloseMs))]);
-    return this.#signal === undefined ? 0 : signalToExitCode(this.#signal);
+    return this.#signal === undefined ? 0 : getSignalExitCode(this.#signal);
   }
 
   async #onLine(line: string): Promise<void> {

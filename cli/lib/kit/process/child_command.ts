@@ -1,8 +1,8 @@
-import { constants } from "node:os";
 import { CliError, ExitCode } from "../errors.ts";
 import { isTerminal } from "../../../../src/io/process/is_terminal.ts";
 import { CommandGuard } from "./command_guard.ts";
 import { CommandJob } from "./command_job.ts";
+import { getSignalExitCode } from "./interruption.ts";
 import { TerminalControl } from "./job_control.ts";
 import { ProcessGroups } from "./process_groups.ts";
 import { getOwnCommand } from "../self.ts";
@@ -32,11 +32,6 @@ export class SignalListener implements Disposable {
 
 export function isTerminationSignal(name: CommandSignal): boolean {
   return name !== "SIGUSR1" && name !== "SIGUSR2";
-}
-
-/** @returns The exit code that shells use for a program that a signal ended. */
-export function getSignalExitCode(name: NodeJS.Signals): number {
-  return 128 + constants.signals[name];
 }
 
 /** How often to check whether Ctrl-Z has stopped the command, in ms. */

@@ -13,13 +13,8 @@ import {
 } from "../../../../mod.ts";
 import type { Lock, LockLostError, WaitOptions } from "../../../../src/recipes/mod.ts";
 import { parentPath } from "../../../../src/protocol/path.ts";
-import {
-  ChildCommand,
-  type CommandSignal,
-  getSignalExitCode,
-  isTerminationSignal,
-  SignalListener,
-} from "./child_command.ts";
+import { ChildCommand, type CommandSignal, isTerminationSignal, SignalListener } from "./child_command.ts";
+import { getSignalExitCode } from "./interruption.ts";
 import type { ClientFlags } from "../connect/client_flags.ts";
 import { buildClientOptions, resolveServers } from "../connect/client_session.ts";
 import { CliError, ExitCode, wrongUsage } from "../errors.ts";

@@ -62,6 +62,6 @@ export class Interruption extends StopRequests {
 }
 
 /** @returns The exit code that a shell reports for a process that this signal has ended. */
-export function signalToExitCode(signal: NodeJS.Signals): number {
+export function getSignalExitCode(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
