@@ -8,16 +8,11 @@ import { copyCommand, moveCommand } from "./commands/copy.ts";
 import { digestCommand } from "./commands/digest.ts";
 import { duCommand } from "./commands/du.ts";
 import { editCommand } from "./commands/edit.ts";
-import {
-  configCommand,
-  getAllChildrenNumberCommand,
-  reconfigCommand,
-  syncCommand,
-  versionCommand,
-} from "./commands/ensemble.ts";
+import { configCommand, reconfigCommand } from "./commands/config.ts";
 import { existsCommand } from "./commands/exists.ts";
 import { findCommand } from "./commands/find.ts";
 import { getCommand } from "./commands/get.ts";
+import { getAllChildrenNumberCommand } from "./commands/get_all_children_number.ts";
 import { helpCommand, quitCommand } from "./commands/help.ts";
 import { historyCommand, redoCommand } from "./commands/history.ts";
 import { lsCommand } from "./commands/ls.ts";
@@ -39,7 +34,9 @@ import {
   getEphemeralsCommand,
   whoAmICommand,
 } from "./commands/session.ts";
-import { ensembleCommand, statusCommand } from "./commands/servers.ts";
+import { ensembleCommand, statusCommand } from "./commands/status_and_ensemble.ts";
+import { syncCommand } from "./commands/sync.ts";
+import { versionCommand } from "./commands/version.ts";
 import { setCommand } from "./commands/set.ts";
 import { statCommand } from "./commands/stat.ts";
 import { exportCommand } from "./commands/export.ts";

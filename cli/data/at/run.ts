@@ -5,7 +5,7 @@ import { writeErr } from "../../lib/kit/output.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { createBatchHost, runBatch } from "../../shell/batch.ts";
 import { getAclCommand } from "../../shell/commands/acl.ts";
-import { getAllChildrenNumberCommand } from "../../shell/commands/ensemble.ts";
+import { getAllChildrenNumberCommand } from "../../shell/commands/get_all_children_number.ts";
 import { duCommand } from "../../shell/commands/du.ts";
 import { existsCommand } from "../../shell/commands/exists.ts";
 import { findCommand } from "../../shell/commands/find.ts";

@@ -1,3 +1,4 @@
+/** `config` and `reconfig`: the members of the ensemble. */
 import { readFile } from "node:fs/promises";
 import {
   BadArgumentsError,
@@ -8,7 +9,6 @@ import {
   ZkError,
   type ZooKeeper,
 } from "../../../mod.ts";
-import { zoonVersion } from "../../../src/admin/version.ts";
 import { decodeText } from "../../../src/base/text.ts";
 import { findPlaintextMembers, formatPlaintextPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
@@ -18,47 +18,7 @@ import { defineCommand } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import { formatStat, statToJson } from "../stat_text.ts";
-
-/** Time limit of `sync` in ms (SyncCommand). */
-const syncTimeoutMs = 30_000;
-
-/** @see Apache's SyncCommand */
-export const syncCommand = defineCommand({
-  name: "sync",
-  family: "ensemble",
-  usage: "path",
-  about: "Wait until this server has caught up with the leader",
-  details: "Later reads see every write committed before the sync. The path does not matter.",
-  operands: [{ name: "path", kind: "path" }],
-  examples: ["sync /"],
-  async run(call, shell) {
-    const path = call.text(0);
-    const { client } = shell;
-    const isSynced = await awaitWithTimeout(client.sync(path).then(() => true), syncTimeoutMs);
-    if (!isSynced) throw failure("Sync has failed. No answer in 30 s", { code: "TIMEOUT", path });
-    return { text: "Sync is OK", json: () => ({ path, synced: true }) };
-  },
-});
-
-/** @see Apache's GetAllChildrenNumberCommand */
-export const getAllChildrenNumberCommand = defineCommand({
-  name: "getAllChildrenNumber",
-  family: "znodes",
-  usage: "path",
-  about: "Print how many znodes are below a znode",
-  operands: [{ name: "path", kind: "path" }],
-  examples: ["getAllChildrenNumber /"],
-  keeps: "text",
-  sendsAtOnce: () => true,
-  async run(call, shell) {
-    const path = call.text(0);
-    const { client } = shell;
-    const count = await client.getAllChildrenNumber(path);
-    return { text: String(count), json: () => ({ path, count }), value: { data: String(count) } };
-  },
-});
 
 /** @see Apache's GetConfigCommand */
 export const configCommand = defineCommand({
@@ -124,22 +84,6 @@ export const reconfigCommand = defineCommand({
       text: call.flags.stat ? `${text}\n${formatStat(stat)}` : text,
       json: () => ({ config, stat: statToJson(stat) }),
     };
-  },
-});
-
-/** @see Apache's VersionCommand, which also prints only the client's version */
-export const versionCommand = defineCommand({
-  name: "version",
-  family: "shell",
-  usage: "",
-  about: "Print the version of this shell",
-  examples: ["version"],
-  needsSession: false,
-  run() {
-    return ({
-      text: `ZooKeeper CLI version: ${zoonVersion} (Zoon)`,
-      json: () => ({ version: zoonVersion }),
-    });
   },
 });
 

@@ -29,7 +29,7 @@ export const statusCommand = defineCommand({
   examples: ["status", "status -s zk1:2181,zk2:2181,zk3:2181"],
   needsSession: false,
   async run({ flags: { server, timeout = 2_000 }, json }, shell) {
-    const { runStatus } = await import("./servers_run.ts");
+    const { runStatus } = await import("./status_and_ensemble_run.ts");
     return await runStatus(server ?? shell.session.servers, timeout, json, shell);
   },
 });
@@ -82,7 +82,7 @@ export const ensembleCommand = defineCommand({
   },
   async run({ operands, flags, json }, shell) {
     const [action, ...ids] = operands.map(({ text }) => text);
-    const { runEnsembleAction } = await import("./servers_run.ts");
+    const { runEnsembleAction } = await import("./status_and_ensemble_run.ts");
     return await runEnsembleAction(
       { action, ids, delayMs: flags.delay, dataDir: flags["data-dir"] },
       json,

@@ -1,0 +1,19 @@
+import { defineCommand } from "../shell_command.ts";
+
+/** @see Apache's GetAllChildrenNumberCommand */
+export const getAllChildrenNumberCommand = defineCommand({
+  name: "getAllChildrenNumber",
+  family: "znodes",
+  usage: "path",
+  about: "Print how many znodes are below a znode",
+  operands: [{ name: "path", kind: "path" }],
+  examples: ["getAllChildrenNumber /"],
+  keeps: "text",
+  sendsAtOnce: () => true,
+  async run(call, shell) {
+    const path = call.text(0);
+    const { client } = shell;
+    const count = await client.getAllChildrenNumber(path);
+    return { text: String(count), json: () => ({ path, count }), value: { data: String(count) } };
+  },
+});
