@@ -19,7 +19,10 @@ import type { Word } from "./words.ts";
 export interface FlagSpec {
   /** The single-dash name, as in Apache's shell: a letter, or a word such as `file`. */
   readonly short?: string;
-  /** Name of the flag's value in the help; absent if the flag takes no value. */
+  /**
+   * Name of the flag's value in the help; absent if the flag takes no value. The names `time` and `ttl` also
+   * turn on the warning about a doubtful unit.
+   */
   readonly value?: string;
   /** Turns the value into what the command needs (default: its text). @throws {CliError} */
   readonly read?: (word: Word) => unknown;
