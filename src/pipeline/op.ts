@@ -65,7 +65,7 @@ export interface ReadOp {
    * @returns 0 or an error. After an error, `reply` is not sent.
    * @throws {JuteError} If the body cannot be decoded. No watch is set then.
    */
-  execute(context: ReadContext, body: JuteReader, reply: JuteWriter): number;
+  execute(context: ReadContext, body: JuteReader, reply: JuteWriter): ErrorCode;
 }
 
 export type Op = ReadOp | WriteOp;

@@ -25,7 +25,7 @@ interface Part {
 /** The first part of a request that failed. */
 export interface Failure {
   readonly part: number;
-  readonly error: number;
+  readonly error: ErrorCode;
 }
 
 /**
@@ -82,7 +82,7 @@ export class PlainMulti {
     for (const [part, { count }] of this.#parts.entries()) {
       for (let index = 0; index < count; index++) {
         if (readMultiHeader(reader) !== OpCode.error) return null;
-        const error = reader.int();
+        const error = reader.int() as ErrorCode;
         if (error !== ErrorCode.ok) return { part, error };
       }
     }
@@ -95,7 +95,7 @@ export class PlainMulti {
    * @param results The leader's reply to the plain multi; null if it was not sent.
    * @returns The error for the header of the reply.
    */
-  writeReply(out: JuteWriter, results: JuteWriter | null, failure: Failure | null): number {
+  writeReply(out: JuteWriter, results: JuteWriter | null, failure: Failure | null): ErrorCode {
     if (!this.#isMulti) {
       if (failure !== null) return failure.error;
       const [{ type, path }] = this.#parts;

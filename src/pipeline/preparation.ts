@@ -44,7 +44,7 @@ export interface WriteOp {
    * @returns 0 or an error. After an error, an error txn replaces what was written.
    * @throws {JuteError} If the body cannot be decoded. No txn is made then.
    */
-  prepare(preparation: Preparation, body: JuteReader): number;
+  prepare(preparation: Preparation, body: JuteReader): ErrorCode;
   /**
    * Skips the request as a part of a multi. Absent if a multi may not have it.
    *
@@ -134,7 +134,7 @@ export class Preparation {
    * The error code for a refused reconfig: RECONFIGDISABLED, or UNIMPLEMENTED on a standalone server with
    * `reconfigEnabled=true`.
    */
-  reconfigRefusal: number = ErrorCode.reconfigDisabled;
+  reconfigRefusal: ErrorCode = ErrorCode.reconfigDisabled;
   /** The new membership, if the last txn is a reconfiguration; else null. */
   newMembership: Membership | null = null;
   /** True if the current op is part of a multi. */
@@ -175,10 +175,10 @@ export class Preparation {
    * @throws {JuteError} If the body cannot be decoded, or the txn would be too large. Then there is no txn,
    *   and the zxid is free again.
    */
-  prepare(op: WriteOp, origin: WriteOrigin, cxid: number, body: JuteReader, timeMs: number): number {
+  prepare(op: WriteOp, origin: WriteOrigin, cxid: number, body: JuteReader, timeMs: number): ErrorCode {
     this.#begin(origin.sessionId, origin.session ?? null, cxid, op.code, timeMs);
     this.authIds = origin.authIds;
-    let error: number;
+    let error: ErrorCode;
     try {
       error = op.prepare(this, body);
     } catch (thrown) {
@@ -223,7 +223,7 @@ export class Preparation {
    * @param type Of the last part.
    * @param write Writes the bodies, with `parts.nextPart` between two of them. Returns 0 or an error.
    */
-  writeParts(type: number, write: () => number): number {
+  writeParts(type: number, write: () => ErrorCode): ErrorCode {
     const { parts } = this;
     if (!this.inMulti) {
       parts.begin();
@@ -244,7 +244,7 @@ export class Preparation {
    *
    * @param version 0, or `createdVersion`.
    */
-  writeNoChange(version = 0): number {
+  writeNoChange(version = 0): ErrorCode {
     return this.writeParts(OpCode.check, () => {
       this.path.write(this.txn);
       this.txn.int(version);
@@ -313,13 +313,13 @@ export class Preparation {
    * @returns The error for the client. It is the same as for a full disk, because older clients fail on
    *   unknown codes.
    */
-  refuseGrowth(): number {
+  refuseGrowth(): ErrorCode {
     this.settings.onTreeFull(this.path.text, this.sessionId);
     return ErrorCode.systemError;
   }
 
   /** Refuses a sequential child of a znode that has no numbers left. @returns The error for the client. */
-  refuseSequential(parent: string): number {
+  refuseSequential(parent: string): ErrorCode {
     this.settings.log.warn(`${logTexts.noSequenceNumbers}: the parent has no sequence numbers left`, {
       parent,
       remedy: sequenceRemedy,
@@ -335,7 +335,7 @@ export class Preparation {
   }
 
   /** Prepares an error txn for a request that is refused without being decoded. */
-  prepareError(sessionId: SessionId, cxid: number, error: number, nowMs: number): void {
+  prepareError(sessionId: SessionId, cxid: number, error: ErrorCode, nowMs: number): void {
     this.#begin(sessionId, null, cxid, OpCode.error, nowMs);
     this.txn.int(error);
     this.#end();

@@ -13,7 +13,7 @@ import type { WriteReply } from "./op.ts";
 export class WriteReplyBuilder implements TxnResults {
   readonly body: JuteWriter = new JuteWriter(256);
   /** Error in the reply's header. 0 for a failed multi, which has the error in its results. */
-  error: number = ErrorCode.ok;
+  error: ErrorCode = ErrorCode.ok;
   readonly #store: ZnodeStore;
   #reply: WriteReply = "nothing";
   #partCodes: readonly number[] | null = null;
@@ -36,7 +36,7 @@ export class WriteReplyBuilder implements TxnResults {
     this.#resultCount = 0;
   }
 
-  onTxn(type: number, error: number, ref: ZnodeRef): void {
+  onTxn(type: number, error: ErrorCode, ref: ZnodeRef): void {
     if (this.#reply === "results") return this.#addResult(type, error, ref);
     this.error = error;
     if (error !== ErrorCode.ok || ref === noZnode) return;
@@ -54,7 +54,7 @@ export class WriteReplyBuilder implements TxnResults {
    * Writes the result of one part of a multi. createContainer and createTTL reply like create2
    * (FinalRequestProcessor).
    */
-  #addResult(type: number, error: number, ref: ZnodeRef): void {
+  #addResult(type: number, error: ErrorCode, ref: ZnodeRef): void {
     const body = this.body;
     const isCreate2 = this.#partCodes?.[this.#resultCount++] === OpCode.create2;
     if (error !== ErrorCode.ok || type === OpCode.error) return writeMultiError(body, error);

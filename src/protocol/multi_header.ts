@@ -2,6 +2,7 @@
  * The header of 9 bytes before each part of a multi or multiRead, in requests and replies: type, "done",
  * error (MultiHeader).
  */
+import type { ErrorCode } from "./error_code.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 
@@ -23,7 +24,7 @@ export function writeMultiHeader(writer: JuteWriter, type: number, error = -1): 
 }
 
 /** Writes the result of a failed part: type -1, and the error twice. */
-export function writeMultiError(writer: JuteWriter, error: number): void {
+export function writeMultiError(writer: JuteWriter, error: ErrorCode): void {
   writeMultiHeader(writer, -1, error);
   writer.int(error);
 }

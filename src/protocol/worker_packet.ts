@@ -1,3 +1,4 @@
+import type { ErrorCode } from "./error_code.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import type { SessionId } from "./session_id.ts";
@@ -64,7 +65,7 @@ export interface RefusedRequest {
   readonly sessionId: SessionId;
   /** The client's xid of the request; 0 for the request to create the session. */
   readonly cxid: number;
-  readonly error: number;
+  readonly error: ErrorCode;
 }
 
 export function encodeRefusedRequest(out: JuteWriter, { sessionId, cxid, error }: RefusedRequest): void {
@@ -75,5 +76,5 @@ export function encodeRefusedRequest(out: JuteWriter, { sessionId, cxid, error }
 
 /** @throws {JuteError} */
 export function decodeRefusedRequest(reader: JuteReader): RefusedRequest {
-  return { sessionId: reader.long(), cxid: reader.int(), error: reader.int() };
+  return { sessionId: reader.long(), cxid: reader.int(), error: reader.int() as ErrorCode };
 }

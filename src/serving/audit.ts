@@ -44,7 +44,7 @@ const znodeTypes: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** @returns True if a request succeeded. A failed multi has no error in its header, only in its results. */
-export function hasSucceeded(code: number, error: number, reply: Uint8Array): boolean {
+export function hasSucceeded(code: number, error: ErrorCode, reply: Uint8Array): boolean {
   if (error !== ErrorCode.ok || code !== OpCode.multi) return error === ErrorCode.ok;
   return new JuteReader(reply).int() !== OpCode.error;
 }

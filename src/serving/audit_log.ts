@@ -1,3 +1,4 @@
+import type { ErrorCode } from "../protocol/error_code.ts";
 import type { Access } from "../auth/access.ts";
 import type { Logger } from "../base/log.ts";
 import { sessionIdToHex } from "../protocol/session_id.ts";
@@ -18,7 +19,7 @@ export class AuditLog {
   }
 
   /** @param request A write with its body. @param reply The body of its reply. */
-  onWriteDone(client: Connection, request: ClientRequest, error: number, reply: Uint8Array): void {
+  onWriteDone(client: Connection, request: ClientRequest, error: ErrorCode, reply: Uint8Array): void {
     const users = request.authIds.map(({ scheme, id }) =>
       this.#access.provider(scheme ?? "")?.userOf(id ?? "") ?? scheme
     );

@@ -309,7 +309,7 @@ export class ClientHub implements DatabaseEffects {
    * @returns 0, or an error to answer at once; then nothing follows.
    * @throws {JuteError} If the body cannot be decoded.
    */
-  submitWrite(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
+  submitWrite(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): ErrorCode {
     if (this.admission.isStopping || this.#role === null) return ErrorCode.connectionLoss;
     this.turn.continue();
     if (connection.session!.isLocal && !this.isReadOnly && needsGlobalSession(op, body)) {

@@ -24,7 +24,7 @@ export class ClientRequest {
   /** When the request arrived, monotonic ms. */
   readonly receivedMs: number;
   /** The error of a request that was refused while an earlier write was pending. */
-  error: number;
+  error: ErrorCode;
   /** Number of the request in its txn, if this server forwards it to the leader; see `RequestNumbers`. */
   forwardedAs = 0;
   /** For a multi: the opcodes of the parts that its txn is made of. The reply depends on them. */
@@ -43,7 +43,7 @@ export class ClientRequest {
     body: Uint8Array | null,
     authIds: readonly AuthId[],
     receivedMs: number,
-    error: number,
+    error: ErrorCode,
   ) {
     this.xid = xid;
     this.code = code;
@@ -59,7 +59,7 @@ export class ClientRequest {
   }
 
   /** Fails a pending write. The error is sent after the replies to earlier requests. */
-  refuse(error: number): void {
+  refuse(error: ErrorCode): void {
     this.op = null;
     this.error = error;
   }

@@ -205,7 +205,7 @@ export class ClientSessions {
    * Makes a client's local session global, so that it may own ephemerals. The client's next requests reach
    * the leader after the createSession txn. @returns 0 or an error.
    */
-  upgrade(connection: Connection, role: Role): number {
+  upgrade(connection: Connection, role: Role): ErrorCode {
     if (!this.#options.config.ensemble?.localSessionsUpgrade) return ErrorCode.ephemeralOnLocalSession;
     const { id, timeoutMs } = connection.session!;
     const session = this.global.add(id, timeoutMs, this.#turn.nowMs);

@@ -1,3 +1,4 @@
+import type { ErrorCode } from "../protocol/error_code.ts";
 import { concatBytes } from "../base/bytes.ts";
 import type { Socket } from "../base/network.ts";
 import { type JuteWriter, setLongNumber } from "../jute/writer.ts";
@@ -145,7 +146,7 @@ export class ConnectionOutput {
   }
 
   /** Writes the header of a reply; {@link endReply} sets its length. @returns The offset of the reply. */
-  beginReply(xid: number, zxid: Zxid, error: number): number {
+  beginReply(xid: number, zxid: Zxid, error: ErrorCode): number {
     const out = this.writer;
     const at = out.length;
     out.reserve(replyHeaderBytes);
@@ -158,7 +159,7 @@ export class ConnectionOutput {
   }
 
   /** Discards the partly written body, and turns the reply into an error reply. */
-  failReply(at: number, error: number): void {
+  failReply(at: number, error: ErrorCode): void {
     const out = this.#buffer!;
     out.rewind(at + replyHeaderBytes);
     out.intAt(at + 16, error);

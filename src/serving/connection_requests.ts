@@ -238,7 +238,7 @@ export class ConnectionRequests {
    *
    * @param body Body of the reply; ignored after an error.
    */
-  onWriteDone(request: ClientRequest, zxid: Zxid, error: number, body: JuteWriter): void {
+  onWriteDone(request: ClientRequest, zxid: Zxid, error: ErrorCode, body: JuteWriter): void {
     const connection = this.#connection;
     // Audit first: the change counts even if the client has disconnected.
     this.#host.audit?.onWriteDone(connection, request, error, body.view());
@@ -338,8 +338,8 @@ export class ConnectionRequests {
   }
 
   /** @returns 0, or the error that refuses the write at once. */
-  #submit(op: WriteOp, request: ClientRequest, body: JuteReader): number {
-    let error: number;
+  #submit(op: WriteOp, request: ClientRequest, body: JuteReader): ErrorCode {
+    let error: ErrorCode;
     try {
       error = this.#host.submitWrite(this.#connection, op, request, body);
     } catch (thrown) {
@@ -381,7 +381,7 @@ export class ConnectionRequests {
    * Sends a reply after those to earlier requests.
    * @param body A SASL token, or the results of a refused multi.
    */
-  #answer(xid: number, code: number, error: number, body: Uint8Array | null = null): void {
+  #answer(xid: number, code: number, error: ErrorCode, body: Uint8Array | null = null): void {
     const { authIds } = this.#connection;
     const request = new ClientRequest(xid, code, null, body, authIds, this.#host.turn.nowMs, error);
     this.isOver = endsConnection(code, error);
@@ -508,7 +508,7 @@ export class ConnectionRequests {
     return ErrorCode.ok;
   }
 
-  #execute(op: ReadOp, reply: JuteWriter): number {
+  #execute(op: ReadOp, reply: JuteWriter): ErrorCode {
     try {
       return op.execute(this.#connection, this.#reader, reply);
     } catch (thrown) {
@@ -522,7 +522,7 @@ export class ConnectionRequests {
  * @returns True if the connection ends after this reply. For SESSIONMOVED it ends without a reply
  *   (FinalRequestProcessor, ZOOKEEPER-710).
  */
-function endsConnection(code: number, error: number): boolean {
+function endsConnection(code: number, error: ErrorCode): boolean {
   return error === ErrorCode.sessionMoved || error === ErrorCode.sessionClosedRequireSaslAuth ||
     error === ErrorCode.unimplemented ||
     ((code === OpCode.auth || code === OpCode.sasl) && error === ErrorCode.authFailed) ||

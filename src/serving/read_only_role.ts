@@ -28,7 +28,7 @@ export class ReadOnlyRole implements Role {
     this.#host = host;
   }
 
-  submit(): number {
+  submit(): ErrorCode {
     return ErrorCode.notReadOnly;
   }
 

@@ -1,3 +1,4 @@
+import type { ErrorCode } from "../protocol/error_code.ts";
 import type { SessionClaimant, SyncClaimant } from "./session_claimant.ts";
 import type { FourLetterWord } from "../admin/four_letter_words.ts";
 import type { StatusView } from "../admin/status_view.ts";
@@ -65,7 +66,7 @@ export interface Role extends Renewer {
    * @returns 0, or an error to answer at once; then nothing follows.
    * @throws {JuteError} If the body cannot be decoded.
    */
-  submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number;
+  submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): ErrorCode;
   /**
    * Creates a session in the whole ensemble.
    * @param connection Its client, if it waits for that.

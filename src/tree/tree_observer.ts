@@ -1,3 +1,4 @@
+import type { ErrorCode } from "../protocol/error_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ZnodeRef } from "./znode_store.ts";
 
@@ -27,5 +28,5 @@ export interface TxnResults {
    * @param error 0, or the error for the client.
    * @param ref The znode, if it still exists; else 0.
    */
-  onTxn(type: number, error: number, ref: ZnodeRef): void;
+  onTxn(type: number, error: ErrorCode, ref: ZnodeRef): void;
 }

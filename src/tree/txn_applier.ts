@@ -110,7 +110,7 @@ export class TxnApplier {
    * Applies a txn, or a part of a multi, whose body the reader is at.
    * @returns 0, or the error for the client.
    */
-  #applyOne(type: number): number {
+  #applyOne(type: number): ErrorCode {
     this.#resultRef = noZnode;
     switch (type) {
       case OpCode.create:
@@ -135,7 +135,7 @@ export class TxnApplier {
         this.#applyCloseSession();
         return ErrorCode.ok;
       case OpCode.error:
-        return this.#reader.int();
+        return this.#reader.int() as ErrorCode;
       default:
         throw new UnknownTxnError(`txn type ${type} is unknown`);
     }
@@ -168,7 +168,7 @@ export class TxnApplier {
       if (failed) {
         if (type === OpCode.error) isAfterError = true;
         const code = type === OpCode.error
-          ? reader.int()
+          ? reader.int() as ErrorCode
           : isAfterError
           ? ErrorCode.runtimeInconsistency
           : ErrorCode.ok;
@@ -184,7 +184,7 @@ export class TxnApplier {
     }
   }
 
-  #applyCreate(type: number): number {
+  #applyCreate(type: number): ErrorCode {
     const reader = this.#reader;
     const bytes = reader.bytes;
     const pathLength = readPathLength(reader);
@@ -250,7 +250,7 @@ export class TxnApplier {
     return ErrorCode.ok;
   }
 
-  #applyDelete(): number {
+  #applyDelete(): ErrorCode {
     const reader = this.#reader;
     const length = readPathLength(reader);
     const path = reader.position;
@@ -258,7 +258,7 @@ export class TxnApplier {
     return this.#delete(reader.bytes, path, length);
   }
 
-  #delete(bytes: Uint8Array, path: number, pathLength: number): number {
+  #delete(bytes: Uint8Array, path: number, pathLength: number): ErrorCode {
     const store = this.#store;
     const parent = store.findParent(bytes, path, pathLength);
     if (parent === noZnode) return ErrorCode.noNode;
@@ -283,7 +283,7 @@ export class TxnApplier {
     return ErrorCode.ok;
   }
 
-  #applySetData(): number {
+  #applySetData(): ErrorCode {
     const reader = this.#reader;
     const bytes = reader.bytes;
     const pathLength = Math.max(reader.fieldLength(), 0);
@@ -310,7 +310,7 @@ export class TxnApplier {
     return ErrorCode.ok;
   }
 
-  #applySetAcl(): number {
+  #applySetAcl(): ErrorCode {
     const reader = this.#reader;
     const pathLength = Math.max(reader.fieldLength(), 0);
     const path = reader.position;
@@ -333,7 +333,7 @@ export class TxnApplier {
     return ErrorCode.ok;
   }
 
-  #applyCheck(): number {
+  #applyCheck(): ErrorCode {
     const reader = this.#reader;
     const pathLength = Math.max(reader.fieldLength(), 0);
     this.#resultRef = this.#store.find(reader.bytes, reader.position, pathLength);

@@ -24,7 +24,7 @@ interface Condition {
    * @param stat Null if the znode does not exist.
    * @returns 0 if the condition holds.
    */
-  evaluate(body: JuteReader, stat: Stat | null): number;
+  evaluate(body: JuteReader, stat: Stat | null): ErrorCode;
 }
 
 const notExists: Condition = {

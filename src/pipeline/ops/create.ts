@@ -87,7 +87,7 @@ function prepareCreate(
   body: JuteReader,
   code: CreateCode,
   txnType: CreateCode,
-): number {
+): ErrorCode {
   const { path, pending, zxid, timeMs, txn } = preparation;
   const isNamed = path.read(body);
   const dataLength = body.fieldLength();

@@ -36,7 +36,7 @@ function answerFilteredList(
   body: JuteReader,
   reply: JuteWriter,
   hasFields: boolean,
-): number {
+): ErrorCode {
   const { store } = context.tree;
   const at = body.position;
   const ref = openForRead(context, body, null);
@@ -45,7 +45,7 @@ function answerFilteredList(
     stats: hasFields && body.bool(),
     data: hasFields && body.bool(),
   };
-  if (ref < 0) return ref;
+  if (ref < 0) return ref as ErrorCode;
   if (fields.kind === ChildKind.all && !fields.stats && !fields.data) {
     writeNames(context, ref, reply);
     store.writeStat(ref, reply);

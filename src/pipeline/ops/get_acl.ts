@@ -14,7 +14,7 @@ export const getACL: ReadOp = {
   execute(context, body, reply) {
     const { store } = context.tree;
     const ref = findForRead(context, body, Perms.read | Perms.admin);
-    if (ref < 0) return ref;
+    if (ref < 0) return ref as ErrorCode;
     const acl = context.tree.acls.get(store.aclKeyOf(ref));
     reply.vector(mayRead(context, ref, Perms.admin) ? acl : acl.map(maskDigestHash), encodeAcl);
     store.writeStat(ref, reply);

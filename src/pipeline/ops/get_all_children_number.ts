@@ -9,7 +9,7 @@ export const getAllChildrenNumber: ReadOp = {
   code: OpCode.getAllChildrenNumber,
   execute(context, body, reply) {
     const ref = findForRead(context, body);
-    if (ref < 0) return ref;
+    if (ref < 0) return ref as ErrorCode;
     const count = context.tree.countDescendants(ref);
     context.chargeTimeSlice(ref === context.tree.store.root ? 0 : count * visitWork);
     reply.int(count);

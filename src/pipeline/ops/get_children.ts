@@ -19,7 +19,7 @@ export const getChildren2: ReadOp = {
   code: OpCode.getChildren2,
   execute(context, body, reply) {
     const ref = openForRead(context, body, "child");
-    if (ref < 0) return ref;
+    if (ref < 0) return ref as ErrorCode;
     writeNames(context, ref, reply);
     context.tree.store.writeStat(ref, reply);
     return ErrorCode.ok;
@@ -32,9 +32,9 @@ export function readChildren(
   body: JuteReader,
   reply: JuteWriter,
   watching: boolean,
-): number {
+): ErrorCode {
   const ref = openForRead(context, body, watching ? "child" : null);
-  if (ref < 0) return ref;
+  if (ref < 0) return ref as ErrorCode;
   writeNames(context, ref, reply);
   return ErrorCode.ok;
 }

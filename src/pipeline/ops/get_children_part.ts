@@ -22,7 +22,7 @@ export const getChildrenPart: ReadOp = {
     const part = body.int();
     const parts = body.int();
     if (part < 0 || part >= parts) throw new JuteError(`part ${part} is out of range for ${parts} parts`);
-    if (ref < 0) return ref;
+    if (ref < 0) return ref as ErrorCode;
     const { store } = context.tree;
     const at = reply.length;
     let count = 0;

@@ -17,7 +17,7 @@ export const getChildrenRecursive: ReadOp = {
     const { store } = context.tree;
     const top = findForRead(context, body);
     const limit = decodeLimit(body);
-    if (top < 0) return top;
+    if (top < 0) return top as ErrorCode;
     const found = [top];
     for (let index = 0; index < found.length && found.length <= limit; index++) {
       let child = store.firstChildOf(found[index]);

@@ -23,7 +23,7 @@ export function readData(
   body: JuteReader,
   reply: JuteWriter,
   watching: boolean,
-): number {
+): ErrorCode {
   const at = body.position;
   const ref = openForRead(context, body, watching ? "data" : null);
   if (
@@ -31,7 +31,7 @@ export function readData(
   ) {
     return ErrorCode.ok;
   }
-  if (ref < 0) return ref;
+  if (ref < 0) return ref as ErrorCode;
   const { store, namespaces } = context.tree;
   const { reads } = namespaces.trafficOf(ref);
   const pathLength = body.dataView.getInt32(at);

@@ -89,7 +89,7 @@ export const multi: WriteOp = {
 };
 
 /** Prepares one part of the request. @returns 0 or the part's error. */
-function preparePart(preparation: Preparation, body: JuteReader): number {
+function preparePart(preparation: Preparation, body: JuteReader): ErrorCode {
   const op = opsInMulti.get(readMultiHeader(body)!)!;
   preparation.txnType = op.code;
   preparation.parts.beginPart();
@@ -104,7 +104,7 @@ function preparePart(preparation: Preparation, body: JuteReader): number {
  *
  * @param later Number of parts after the one that failed.
  */
-function abortMulti({ txn, parts, pending, treeLimit }: Preparation, error: number, later: number): void {
+function abortMulti({ txn, parts, pending, treeLimit }: Preparation, error: ErrorCode, later: number): void {
   parts.dropFromMark();
   pending.rollBack();
   treeLimit.growth = 0;
@@ -119,7 +119,7 @@ function abortMulti({ txn, parts, pending, treeLimit }: Preparation, error: numb
  * @returns The body of the reply to a multi that is refused as a whole; null if the request cannot be
  *   decoded.
  */
-export function encodeRefusedMulti(request: Uint8Array, error: number): Uint8Array | null {
+export function encodeRefusedMulti(request: Uint8Array, error: ErrorCode): Uint8Array | null {
   const body = new JuteReader(request), reply = new JuteWriter();
   try {
     validateAndCountParts(

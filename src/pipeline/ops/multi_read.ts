@@ -118,7 +118,7 @@ function readPartType({ isClickHouse }: ReadContext, body: JuteReader): number |
   throw new JuteError(`a multiRead cannot contain operation ${type}`);
 }
 
-function readPart(context: ReadContext, type: number, body: JuteReader, reply: JuteWriter): number {
+function readPart(context: ReadContext, type: number, body: JuteReader, reply: JuteWriter): ErrorCode {
   if (!context.isClickHouse) {
     return type === OpCode.getData
       ? readData(context, body, reply, false)

@@ -15,7 +15,7 @@ import type { WriteOp } from "../op.ts";
 const configPath = "/zookeeper/config";
 const configVersion = -1;
 
-const errorOf: Readonly<Record<ReconfigRefusal["refused"], number>> = {
+const errorOf: Readonly<Record<ReconfigRefusal["refused"], ErrorCode>> = {
   "in progress": ErrorCode.reconfigInProgress,
   "other version": ErrorCode.badVersion,
   "bad arguments": ErrorCode.badArguments,

@@ -72,10 +72,10 @@ function collectSubtree(
   preparation: Preparation,
   top: PendingZnode,
   countMax: number,
-): (PendingZnode | ZnodeRef)[] | number {
+): (PendingZnode | ZnodeRef)[] | ErrorCode {
   const { tree: { store, acls }, path, pending, access, authIds } = preparation;
   const znodes: (PendingZnode | ZnodeRef)[] = [];
-  let error: number = ErrorCode.ok;
+  let error = ErrorCode.ok as ErrorCode;
   const add = (znode: PendingZnode | ZnodeRef): boolean => {
     znodes.push(znode);
     const isRef = typeof znode === "number";

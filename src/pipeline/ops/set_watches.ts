@@ -31,7 +31,7 @@ const neverChanged = { mzxid: 0, pzxid: 0, aclKey: openAclKey };
  * permission, except NodeDeleted: there is no ACL left to check. Persistent and recursive watches get no
  * events for the past (DataTree.setWatches).
  */
-function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: boolean): number {
+function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: boolean): ErrorCode {
   const seenZxid = body.longNumber();
   // Paths watched by getData, or by exists while the znode existed.
   const data = decodePaths(body);

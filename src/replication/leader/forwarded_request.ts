@@ -73,7 +73,7 @@ export function decodeForwardedRequest(
 export function checkSession(
   { sessionId, session, mayBeLocal, op, body, from }: ForwardedRequest,
   { localSessions, serverId }: { readonly localSessions: boolean; readonly serverId: ServerId },
-): number {
+): ErrorCode {
   if (op === null) return ErrorCode.unimplemented;
   if (session?.closing === true || !isSessionId(sessionId)) return ErrorCode.sessionExpired;
   if (op === closeSession) return session === null ? ErrorCode.sessionExpired : ErrorCode.ok;

@@ -166,7 +166,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * @returns 0, or an error if nothing was proposed.
    * @throws {JuteError} If the body cannot be decoded.
    */
-  submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
+  submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): ErrorCode {
     const { preparation, hub } = this.#options;
     // Leave the write pending: the next leader will handle it.
     if (this.#stepDownIfDue()) return ErrorCode.ok;

@@ -131,7 +131,7 @@ export class LearnerRole implements Role {
     return this.#options.link.isApache34;
   }
 
-  submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
+  submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): ErrorCode {
     if (this.followsApache34 && listOpCodes(op, body).some((code) => writesSince35.includes(code))) {
       return ErrorCode.unimplemented;
     }
@@ -148,7 +148,7 @@ export class LearnerRole implements Role {
    * @returns 0, or an error if the client has another connection or the request is too large to forward.
    * @throws {JuteError} If a multi cannot be decoded.
    */
-  #forward(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
+  #forward(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): ErrorCode {
     const session = connection.session!;
     if (this.sessions.isRevalidating(session.id)) return ErrorCode.sessionMoved;
     // The leader disconnects a server that sends more than it can read.

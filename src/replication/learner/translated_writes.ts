@@ -22,7 +22,7 @@ export interface TranslatedWritesHost {
   readonly turn: Pick<EventLoopTurn, "wallMs">;
   makePreparation(): Preparation;
   /** @returns 0, or an error if the write cannot be forwarded. */
-  forward(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number;
+  forward(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): ErrorCode;
   sync(claimant: SyncClaimant, request: ClientRequest): void;
 }
 
@@ -72,7 +72,7 @@ export class TranslatedWrites {
     op: WriteOp,
     request: ClientRequest,
     body: JuteReader,
-  ): number | null {
+  ): ErrorCode | null {
     const line = this.#isUsed ? this.#lines.get(connection) : undefined;
     const types = listOpCodes(op, body);
     // No request of ZooKeeper tells a znode from another one that was created in its place. The error ends
@@ -103,7 +103,7 @@ export class TranslatedWrites {
    * @param error The leader refused all of it.
    * @param results The results of the plain multi.
    */
-  onApplied(connection: Connection, zxid: Zxid, error: number, results: JuteWriter): void {
+  onApplied(connection: Connection, zxid: Zxid, error: ErrorCode, results: JuteWriter): void {
     const waiting = this.#lines.get(connection)![0];
     const plain = waiting.plain!;
     if (error !== ErrorCode.ok) return this.#answer(connection, zxid, error);
@@ -126,7 +126,7 @@ export class TranslatedWrites {
     const { op, request, body } = waiting;
     const { tree, turn } = this.#host;
     const { sessionId, session } = connection;
-    let error: number;
+    let error: ErrorCode;
     try {
       const plain = waiting.plain = new PlainMulti(
         this.#host.makePreparation(),
@@ -163,7 +163,7 @@ export class TranslatedWrites {
   }
 
   /** Answers the client's oldest write, then processes its later writes. */
-  #answer(connection: Connection, zxid: Zxid, error: number): void {
+  #answer(connection: Connection, zxid: Zxid, error: ErrorCode): void {
     const line = this.#lines.get(connection)!;
     connection.requests.onWriteDone(line[0].request, zxid, error, this.#reply);
     line.shift();
