@@ -12,6 +12,7 @@ import { keepChanged, keepUnnoticed, listMutants, type Mutant } from "./mechanic
 import { mutated, type Mutation } from "./mutation.ts";
 import { seedOptions, SourceCopy } from "./source_copy.ts";
 import { SwitchedCopy } from "./switched_copy.ts";
+import { testsByPath } from "./tests_by_path.ts";
 
 const help = `Usage: npm run test:mutations -- [OPTIONS] [WORD…]
 
@@ -61,6 +62,8 @@ const isMechanical = [values.kind, values.since, values.again, values.draw].some
 );
 
 try {
+  const missing = Object.values(testsByPath).flatMap((tests) => tests ?? []).find((name) => !exists(name));
+  if (missing !== undefined) throw new Error(`tests_by_path.ts names a test that does not exist: ${missing}`);
   process.exit(await (isMechanical ? tryMutants() : tryMutations()));
 } catch (error) {
   console.error((error as Error).message);
