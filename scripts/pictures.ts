@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { connect } from "../mod.ts";
 import { Election, Group, Mutex, Services } from "../recipes.ts";
-import { Browser, chromium } from "../test/e2e/browser.ts";
+import { Browser, chromium } from "../test/e2e/cli/console/browser.ts";
 import { zoonBinary } from "../test/kit/zoon.ts";
 import { root } from "../packaging/repository.ts";
 

@@ -24,20 +24,20 @@ It builds dist/zoon if the sources have changed. The output of each suite is kep
   --interop   also run the suites of "npm run test:interop". CI gives both flags
   --long      for a release: both flags, more repeats of each case, the mutations, and new seeds
 
-Example: npm test -- check unit test/e2e/audit_test.ts`;
+Example: npm test -- check unit test/e2e/server/audit_test.ts`;
 
 /**
  * The end-to-end tests of a quick run. "smoke" runs an ensemble, a script and a benchmark, and
  * "plan_properties" the code that plans and applies deletes.
  */
 const quickE2e = [
-  "audit",
-  "binary",
-  "http",
-  "kill9",
-  "plan_properties",
+  "server/audit",
+  "server/start_and_stop",
+  "admin/http",
+  "storage/kill9",
+  "cli/shell/plan_properties",
   "smoke",
-  "top",
+  "cli/monitor/top",
 ].map((name) => `test/e2e/${name}_test.ts`);
 const quickConformance = ["acl", "multi", "quota", "session", "set_watches", "watch"].map((name) =>
   `test/conformance/${name}_test.ts`

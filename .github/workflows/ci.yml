@@ -51,7 +51,7 @@ jobs:
         run: npm test
       # The test would be skipped without PowerShell.
       - if: runner.os == 'macOS'
-        run: pwsh -Version && npm test -- test/e2e/powershell_completion_test.ts
+        run: pwsh -Version && npm test -- test/e2e/cli/setup/powershell_completion_test.ts
 
   # Only here does Docker itself build the Dockerfile, with the stage that compiles.
   image:

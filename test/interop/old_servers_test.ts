@@ -2,7 +2,7 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { imitateOldKeeper } from "../e2e/keeper_imitation.ts";
+import { imitateOldKeeper } from "../kit/keeper_imitation.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { until } from "../kit/wait.ts";

@@ -7,7 +7,7 @@ const mirror = "src/server/member/mirror.ts";
 const eligibilityTest = "test/unit/consensus/eligibility_test.ts";
 const damagedTest = "test/unit/storage/damaged_data_test.ts";
 const databaseTest = "test/unit/storage/database_test.ts";
-const recoveryTest = "test/e2e/recover_quorum_test.ts";
+const recoveryTest = "test/e2e/cli/data/recover_quorum_test.ts";
 
 /**
  * Servers that have lost data and take it from others, copies of an ensemble, and ensembles that lost most of

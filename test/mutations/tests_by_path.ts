@@ -15,11 +15,22 @@ const ofLogins = [
   ...unitFiles("serving/client_login", "serving/client_hub"),
 ];
 const ofTls = ioTests("trust_anchors", "tls_clients", "tls_gate", "tls_upgrade", "peer_tls", "unusual_peers");
-const flagTables = e2e("client_flags", "data_flags", "server_flags");
-const ofShell = e2e("shell_subtree", "shell_slips", "shell", "shell_script", "import", "plan_properties");
-const ofData = e2e("offline_tools", "look_back", "backup");
-const ofCoordinate = e2e("shell_watch", "shell_recipes", "command_safety");
-const ofEnsemble = e2e("ensemble", "ensemble_tls", "temporary_ensemble");
+const flagTables = e2e("cli/client_flags", "cli/data/data_flags", "server/server_flags");
+const ofShell = e2e(
+  "cli/shell/shell_subtree",
+  "cli/shell/shell_slips",
+  "cli/shell/shell",
+  "cli/shell/shell_script",
+  "cli/shell/import",
+  "cli/shell/plan_properties",
+);
+const ofData = e2e("cli/data/offline_tools", "cli/data/look_back", "cli/data/backup");
+const ofCoordinate = e2e("cli/coordinate/watch_command", "cli/coordinate/coordinate", "cli/command_safety");
+const ofEnsemble = e2e(
+  "cli/ensemble/ensemble",
+  "cli/ensemble/ensemble_tls",
+  "cli/ensemble/temporary_ensemble",
+);
 
 /**
  * The paths that get mutants, in the order in which they run, and the tests that may notice a change there,
@@ -31,20 +42,20 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/protocol/sasl/": [...ofLogins, ...unitFiles("replication/peer_logins", "client/sasl_login")],
   "src/serving/client_login": [...ofLogins, ...unit("serving")],
   "src/server/auth_providers": ofLogins,
-  "src/server/member/waiting": [...e2e("refused_member"), ...simulator],
+  "src/server/member/waiting": [...e2e("replication/refused_member"), ...simulator],
   "src/server/admin_options": unit("admin", "workers"),
   "src/replication/login_steps": unitFiles("replication/peer_logins"),
   "src/quorum/": [...unit("quorum"), ...unitFiles("pipeline/reconfig", "config/ensemble")],
-  "src/admin/": [...unit("admin"), ...e2e("http")],
+  "src/admin/": [...unit("admin"), ...e2e("admin/http")],
   "src/tls/": [...unit("tls"), ...ofTls],
   "src/config/": unit("config", "auth"),
   "src/protocol/": unit("protocol", "auth", "pipeline", "serving", "replication"),
   "src/base/": unit("base", "auth", "tls", "io"),
-  "src/workers/": [...unit("workers"), ...e2e("workers")],
+  "src/workers/": [...unit("workers"), ...e2e("server/workers")],
   "src/recipes/": unit("recipes"),
   "src/jute/": unit("jute", "protocol"),
   "src/metrics/": unit("metrics", "admin"),
-  "src/storage/": ["test/unit/storage/", ...simulator, "test/e2e/backup_test.ts"],
+  "src/storage/": ["test/unit/storage/", ...simulator, "test/e2e/cli/data/backup_test.ts"],
   "src/consensus/": ["test/unit/consensus/", "test/unit/replication/", ...simulator],
   "src/replication/": ["test/unit/replication/", ...simulator, "test/unit/serving/"],
   "src/server/": ["test/unit/server/", "test/unit/workers/", ...simulator, "test/unit/serving/"],
@@ -67,14 +78,14 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/io/tls/": ofTls,
   "src/io/network/http": [
     ...ioTests("http_listener", "http_ports"),
-    "test/e2e/http_test.ts",
-    "test/e2e/https_test.ts",
+    "test/e2e/admin/http_test.ts",
+    "test/e2e/admin/https_test.ts",
   ],
-  "src/io/workers/": ["test/e2e/workers_test.ts"],
+  "src/io/workers/": ["test/e2e/server/workers_test.ts"],
   // Only test/interop/kerberos_*_test.ts reach it, and they download their KDC: try its mutants by hand.
   "src/io/gssapi": [],
   "src/io/kerberos_": ioTests("kerberos", "kerberos_schedule"),
-  "src/io/": ["test/unit/io/", "test/e2e/binary_test.ts"],
+  "src/io/": ["test/unit/io/", "test/e2e/server/start_and_stop_test.ts"],
   "src/pipeline/plain_multi": unitFiles("replication/translated_writes"),
   "src/pipeline/": [...ofRequests, "test/conformance/", "standalone"],
   "src/tree/": [...ofRequests, ...unit("storage"), "test/conformance/", "standalone"],
@@ -86,38 +97,51 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   // No variable reaches the browser or the bundler.
   "cli/console/web/": null,
   "cli/console/bundle_page": null,
-  "cli/console/": [...unit("cli/console"), ...e2e("console", "console_tls")],
-  "cli/shell/prompt/": [...unit("cli/shell"), ...e2e("shell_tty")],
+  "cli/console/": [...unit("cli/console"), ...e2e("cli/console/console", "cli/console/console_tls")],
+  "cli/shell/prompt/": [...unit("cli/shell"), ...e2e("cli/shell/shell_tty")],
   "cli/shell/": [
     ...unit("cli/shell"),
-    ...e2e("client_flags", "server_flags"),
+    ...e2e("cli/client_flags", "server/server_flags"),
     ...ofShell,
-    ...e2e("one_terminal", "zk_scripts"),
+    ...e2e("cli/first_minute", "cli/setup/zk_scripts"),
   ],
   "cli/bench/": [
     ...unit("cli/bench"),
-    ...e2e("server_flags", "bench_questions", "bench", "temporary_ensemble"),
+    ...e2e(
+      "server/server_flags",
+      "cli/bench/bench_questions",
+      "cli/bench/bench",
+      "cli/ensemble/temporary_ensemble",
+    ),
   ],
-  "cli/ensemble/": [...unit("cli/ensemble"), ...e2e("server_flags"), ...ofEnsemble],
-  "cli/coordinate/": [...unit("cli/coordinate"), ...e2e("client_flags"), ...ofCoordinate],
+  "cli/ensemble/": [...unit("cli/ensemble"), ...e2e("server/server_flags"), ...ofEnsemble],
+  "cli/coordinate/": [...unit("cli/coordinate"), ...e2e("cli/client_flags"), ...ofCoordinate],
   "cli/lib/subtrees/": [
     ...unit("cli/lib/subtrees", "cli/shell"),
-    ...e2e("data_flags", "copy_kinds"),
+    ...e2e("cli/data/data_flags", "cli/shell/copy_kinds"),
     ...ofShell,
     ...ofData,
   ],
   "cli/lib/servers/": [
     ...unit("cli/lib/servers", "cli/server", "cli/monitor"),
-    ...e2e("server_flags", "workers"),
+    ...e2e("server/server_flags", "server/workers"),
     ...ofEnsemble,
   ],
   "cli/lib/": [
     ...unit("cli/lib", "cli/shell", "cli/server"),
     ...flagTables,
     ...ofData,
-    ...e2e("doctor", "target"),
+    ...e2e("cli/monitor/doctor", "cli/target"),
   ],
-  "cli/data/mirror/": [...unit("cli/data"), ...e2e("server_flags", "recovery")],
-  "cli/data/recover_quorum/": [...unit("cli/data"), ...e2e("data_flags", "recover_quorum", "recovery")],
-  "cli/data/": [...unit("cli/data"), ...e2e("data_flags"), ...ofData, ...e2e("import", "recovery")],
+  "cli/data/mirror/": [...unit("cli/data"), ...e2e("server/server_flags", "cli/data/lost_data")],
+  "cli/data/recover_quorum/": [
+    ...unit("cli/data"),
+    ...e2e("cli/data/data_flags", "cli/data/recover_quorum", "cli/data/lost_data"),
+  ],
+  "cli/data/": [
+    ...unit("cli/data"),
+    ...e2e("cli/data/data_flags"),
+    ...ofData,
+    ...e2e("cli/shell/import", "cli/data/lost_data"),
+  ],
 };

@@ -1,6 +1,6 @@
 /**
  * Unusual certificates and damaged handshakes, at the code that accepts and dials. Each case gets its own
- * port, since a port logs only one refusal a second. `test/e2e/unusual_input_test.ts` tries real servers.
+ * port, since a port logs only one refusal a second. `test/e2e/tls/unusual_input_test.ts` tries real servers.
  */
 import { describe, expect, spyOn, test } from "bun:test";
 import { AssertionError } from "../../../src/base/assert.ts";

@@ -492,7 +492,7 @@ const testedApart = [
   ...["deleteall --batch", "removewatches --local", "help --all"],
   // In ensemble_commands_test.ts.
   ...["config --client", "reconfig --stat"],
-  // In test/e2e/client_flags_test.ts.
+  // In test/e2e/cli/client_flags_test.ts.
   ...["status --server", "status --timeout"],
 ];
 

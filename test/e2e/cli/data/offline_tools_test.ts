@@ -1,0 +1,194 @@
+/** Tools for the files of a server, by the compiled executable and beside a running server. */
+import { afterAll, expect, test } from "bun:test";
+import { copyFileSync, cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { binary } from "../../../../packaging/executable/build.ts";
+import { runProcessSync, startProcess } from "../../../kit/process.ts";
+import { startServer } from "../../../kit/server.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
+import { until } from "../../../kit/wait.ts";
+import { createFlags } from "../../../wire/codes.ts";
+import { subOps } from "../../../wire/frames.ts";
+import { WireSession } from "../../../wire/session.ts";
+
+const dataDir = makeTempPath();
+const version2 = join(dataDir, "version-2");
+const log = join(version2, "log.1");
+const server = await startServer({ cfg: null, dataDir });
+const session = await WireSession.open(server);
+await session.create("/app", { data: "one" });
+await session.create("/app/e", { flags: createFlags.ephemeral });
+await session.setData("/app", "two");
+await session.create("/apple");
+await session.multi([subOps.setData("/app", "three", 1), subOps.delete("/apple", 0)]);
+await session.multi([subOps.setData("/app", "never", 2), subOps.delete("/missing", 0)]);
+await session.close();
+afterAll(() => server.stop());
+
+function zoon(...words: string[]) {
+  return runProcessSync([binary, ...words]);
+}
+
+test("beside a zoo.cfg, the commands name the copy that they work on", () => {
+  const home = makeTempDir();
+  const copy = join(home, "version-2.rescue");
+  writeFileSync(join(home, "zoo.cfg"), `dataDir=${home}/live\nclientPort=0\n`);
+  cpSync(version2, copy, { recursive: true });
+  expect(zoon("backup", "repair", copy).out).toBe(`The data in ${copy} is intact: nothing was changed\n`);
+  expect(JSON.parse(zoon("backup", "repair", copy, "--json").out).directory).toBe(copy);
+  const bytes = readFileSync(log);
+  bytes[bytes.indexOf("/apple")] ^= 1;
+  writeFileSync(join(copy, "log.1"), bytes);
+  expect(zoon("backup", "repair", copy).out).toContain(`zoon backup save ${copy} FILE`);
+  expect(zoon("backup", "restore", "any.gz", copy).err).toContain(`${copy} already has data`);
+});
+
+test("history names every change of a znode, and no failed one", () => {
+  const { code, out } = zoon("history", "/app", "--data-dir", dataDir);
+  const changes = out.trim().split("\n").map((line) => line.split(/ {2,}/).slice(3).join(" "));
+  expect([code, changes]).toEqual([0, ["create /app one", "setData /app two", "setData /app three"]]);
+  const below = zoon("history", "/app", "--below", "--json", "--data-dir", dataDir).out.trim().split("\n");
+  expect(below.map((line) => JSON.parse(line)).map(({ kind, path }) => `${kind} ${path}`)).toEqual([
+    ...["create /app", "create /app/e", "setData /app", "setData /app", "delete /app/e"],
+  ]);
+  expect(JSON.parse(below[0]).session).toBe(`0x${session.id.toString(16)}`);
+  expect(zoon("history", "/none", "--data-dir", dataDir)).toMatchObject({ code: 1, out: "" });
+});
+
+test("txn-log repairs a damaged log, and the server loads the copy in its place", async () => {
+  expect(zoon("txn-log", log).out).toContain("EOF reached after 8 txns.");
+  const damagedDir = makeTempPath();
+  await (await startServer({ cfg: null, dataDir: damagedDir })).stop();
+  const damaged = join(damagedDir, "version-2", "log.1");
+  const bytes = readFileSync(log);
+  // The data of the first create.
+  bytes[bytes.indexOf("one")] = 0x4f;
+  writeFileSync(damaged, bytes);
+  expect(zoon("txn-log", damaged).out).toContain("CRC ERROR - ");
+  const { code, out } = zoon("txn-log", "--recover", "--yes", damaged);
+  expect([code, out]).toEqual([0, expect.stringContaining("written with 1 fixed CRC error(s)")]);
+  expect(zoon("txn-log", "-r", "-y", damaged).code).toBe(1);
+  rmSync(damaged);
+  const repaired = await startServer({ cfg: null, dataDir: damagedDir });
+  const reader = await WireSession.open(repaired);
+  expect((await reader.getData("/app")).body.text).toBe("three");
+  await reader.close();
+  await repaired.stop();
+});
+
+test("a server with zeros in its log does not start until a repair keeps all that can be read", async () => {
+  const damagedDir = makeTempPath();
+  const first = await startServer({ cfg: null, dataDir: damagedDir });
+  const writer = await WireSession.open(first);
+  for (const name of ["/a", "/b", "/c", "/d"]) await writer.create(name);
+  await writer.close();
+  await first.stop();
+  const damaged = join(damagedDir, "version-2", "log.1");
+  const bytes = readFileSync(damaged);
+  const place = bytes.indexOf("/b");
+  bytes.fill(0, place - 40, place + 10);
+  writeFileSync(damaged, bytes);
+
+  const refused = zoon("server", "--client-port", "0", "--data-dir", damagedDir);
+  expect([refused.code, refused.err]).toEqual([
+    1,
+    expect.stringContaining("After it there are 3 intact txns, up to 0x6"),
+  ]);
+  expect(refused.err).toContain(`zoon backup repair ${damagedDir}`);
+  const copy = zoon("txn-log", "--recover", "--yes", damaged);
+  expect([copy.code, copy.err]).toEqual([0, expect.stringContaining("Left out: ")]);
+  expect(zoon("txn-log", `${damaged}.fixed`).out).toMatch(/create '?\/c/);
+
+  expect(zoon("backup", "repair", damagedDir).code).toBe(0);
+  expect(zoon("backup", "save", damagedDir, makeTempPath()).out).toStartWith("Saved ");
+  const repaired = await startServer({ cfg: null, dataDir: damagedDir });
+  const reader = await WireSession.open(repaired);
+  expect((await reader.getChildren("/")).body.children?.sort()).toEqual(["a", "c", "d", "zookeeper"]);
+  await reader.close();
+  await repaired.stop();
+  expect(zoon("backup", "repair", damagedDir).out).toContain("is intact: nothing was changed");
+  // This is how the directory looks if the server has run with a dataLogDir.
+  for (const name of readdirSync(join(damagedDir, "version-2")).filter((name) => name.includes("log."))) {
+    rmSync(join(damagedDir, "version-2", name));
+  }
+  expect(zoon("backup", "save", damagedDir, makeTempPath()).err).toContain("has snapshots and no txn log");
+});
+
+test("a repair that is killed leaves no half log that a server would load", async () => {
+  const directory = makeTempDir();
+  const damaged = join(directory, "log.1");
+  const bytes = readFileSync(log);
+  bytes[bytes.indexOf("one")] = 0x4f;
+  writeFileSync(damaged, bytes);
+  // Without --yes it asks about the damaged txn, and waits.
+  const repair = startProcess([binary, "txn-log", "--recover", damaged], { keepsInputOpen: true });
+  await until("the copy", () => readdirSync(directory).length > 1 || undefined);
+  await repair.kill();
+  expect(readdirSync(directory).filter((name) => !name.startsWith("."))).toEqual(["log.1"]);
+  expect(zoon("txn-log", "--recover", "--yes", damaged).code).toBe(0);
+  expect(readdirSync(directory).sort()).toEqual(["log.1", "log.1.fixed"]);
+});
+
+test("txn-log writes a copy that ends with a txn", () => {
+  const copy = join(makeTempPath());
+  copyFileSync(log, copy);
+  expect(zoon("txn-log", "--chop", "--zxid", "0x3", copy).out).toBe(
+    "Chopping at 3 new log has 3 records\n",
+  );
+  expect(zoon("txn-log", `${copy}.chopped3`).out).toContain("EOF reached after 3 txns.");
+  expect(zoon("txn-log", "--chop", "--zxid", "99", copy).code).toBe(1);
+  expect(zoon("txn-log", "--chop", copy).code).toBe(2);
+});
+
+test("snapshot shows znodes, their data and the sizes of subtrees", async () => {
+  const ownDir = makeTempPath();
+  const own = await startServer({ cfg: null, dataDir: ownDir, flags: ["--snap-count", "2"] });
+  const writer = await WireSession.open(own);
+  for (const path of ["/a", "/a/b", "/a/b/c"]) await writer.create(path, { data: "12345" });
+  const files = join(ownDir, "version-2");
+  const newest = () => readdirSync(files).find((name) => /^snapshot\.[4-9]/.test(name));
+  for (let i = 0; await until("a snapshot or nothing", () => newest() ?? "none") === "none"; i++) {
+    await writer.setData("/a", `${i}`.padStart(5));
+  }
+  await writer.close();
+  await own.stop();
+  const file = join(files, newest()!);
+  expect(zoon("snapshot", file).out).toMatch(/\/a\/b\n {2}cZxid = 0x0{13}3\n[^/]* {2}dataLength = 5\n/);
+  expect(zoon("snapshot", "--data", file).out).toContain("  data = MTIzNDU=\n");
+  expect(zoon("snapshot", "--sizes", file, "/a", "0").out).toBe(
+    " /a\n   children: 2\n   data: 15\n-- /a/b\n--   children: 1\n--   data: 10\n\n",
+  );
+  expect(JSON.parse(zoon("snapshot", "--json", file).out)[2].progname).toBe("SnapshotFormatter.java");
+  expect(zoon("snapshot", join(files, "none")).code).toBe(2);
+  expect(zoon("snapshot", join(files, "log.1")).code).toBe(1);
+});
+
+test("purge removes what three newer snapshots make superfluous, and shows it first", () => {
+  const purged = makeTempPath();
+  runProcessSync(["cp", "-r", dataDir, purged]);
+  const files = join(purged, "version-2");
+  for (const zxid of [5, 6, 7]) copyFileSync(join(files, "snapshot.0"), join(files, `snapshot.${zxid}`));
+  renameSync(join(files, "log.1"), join(files, "log.2"));
+  copyFileSync(join(files, "log.2"), join(files, "log.1"));
+  expect(zoon("purge", purged, "--dry-run").out.match(/Would remove/g)).toHaveLength(2);
+  expect(readdirSync(files)).toContain("snapshot.0");
+  expect(zoon("purge", purged).out.match(/^Removing file: .*\t.*(snapshot\.0|log\.1)$/gm)).toHaveLength(2);
+  expect(zoon("purge", purged)).toMatchObject({ code: 0, out: "" });
+  expect(zoon("purge", purged, "-n", "2").code).toBe(2);
+  expect(zoon("purge", makeTempPath()).code).toBe(1);
+});
+
+test("snapshot compare prints which subtrees differ in size, as Apache's tool", () => {
+  const later = join(makeTempPath());
+  expect(zoon("backup", "save", dataDir, later).code).toBe(0);
+  const { code, out } = zoon(
+    ...["snapshot", "compare", "-l", join(version2, "snapshot.0"), "-r", later, "-b", "0", "-n", "1"],
+  );
+  expect([code, out.split("\n\n")[2]]).toEqual([
+    0,
+    "Printing analysis for nodes difference larger than 0 bytes or node count difference larger than 1.\n" +
+    "Analysis for depth 0\nNode  found in both trees. Delta: 5 bytes, 1 descendants\n" +
+    "Analysis for depth 1\nNode /app found only in right tree. Descendant size: 5. Descendant count: 0\n" +
+    "Analysis for depth 2\nAll layers compared.\n",
+  ]);
+});

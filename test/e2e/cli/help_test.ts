@@ -1,0 +1,39 @@
+/** The help and the manual that the executable carries. */
+import { expect, test } from "bun:test";
+import { zoonBinary } from "../../kit/zoon.ts";
+import { TerminalRun } from "../../kit/terminal.ts";
+import { startZoon } from "../../kit/zoon.ts";
+
+async function print(...words: string[]): Promise<string> {
+  const run = startZoon(words);
+  expect(await run.ended).toMatchObject({ code: 0 });
+  return run.out;
+}
+
+test("help in a pipe has 80 columns, and leads to the manual", async () => {
+  const [all, bench] = [await print("--help"), await print("help", "bench")];
+  expect(all).toContain("zoon help guide");
+  expect(bench).toEndWith("Manual: zoon help guide bench\n");
+  const lines = [all, bench, await print("shell", "help", "create")].join("").split("\n");
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
+});
+
+test("the examples of help guide have no #", async () => {
+  expect((await print("help", "guide")).split("Examples:")[1]).not.toContain("#");
+});
+
+test("the executable prints a topic, and a part of a page", async () => {
+  expect(await print("help", "environment")).toContain("\nZOON_HISTORY ");
+  expect(await print("help", "guide", "bench", "--rate")).not.toStartWith("Usage");
+});
+
+test.each([
+  ["sed s/^/paged:/", "paged:Exit codes"],
+  ["no-such-pager", "Exit codes"],
+])("with PAGER=%s a terminal shows a long page", async (PAGER, line) => {
+  const options = { columns: 60, rows: 10, env: { PAGER } };
+  const run = new TerminalRun([zoonBinary, "help", "exit-codes"], options);
+  await run.line(line);
+  expect(await run.ended).toMatchObject({ code: 0 });
+  await run.end();
+});

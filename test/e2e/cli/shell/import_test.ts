@@ -1,0 +1,410 @@
+/** A subtree as files: export, review, apply. `ZOON_TEST_SERVER` runs these tests against another server. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { listSubtree } from "../../../../cli/lib/subtrees/subtree.ts";
+import { connect, NoAuthError, type ZooKeeper } from "../../../../mod.ts";
+import { OpCode } from "../../../../src/protocol/op_code.ts";
+import { expectFailure } from "../../../kit/failure.ts";
+import { Chance } from "../../../kit/chance.ts";
+import { runProcess } from "../../../kit/process.ts";
+import { startProxy } from "../../../kit/proxy.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
+import { runZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { imitateKeeper } from "../../../kit/keeper_imitation.ts";
+import { runShell, type TestServer, testServer, withoutReport } from "../../shell_harness.ts";
+
+let server: TestServer;
+let zk: ZooKeeper;
+const directory = makeTempDir();
+
+beforeAll(async () => {
+  server = await testServer();
+  zk = await connect(server.address);
+});
+
+afterAll(async () => {
+  await zk?.close();
+  await server?.stop();
+});
+
+const silent = { code: 0, out: "", err: "" };
+const toJson = (znode: object) => JSON.stringify({ format: "zoon subtree", version: 1, path: "/", znode });
+const readOnly = [{ scheme: "world", id: "anyone", perms: 1 }];
+
+/** Runs a script, in which `DIR` is the test's directory. */
+function runReported(script: string, flags: readonly string[] = [], address = server.address) {
+  const input = script.replaceAll("DIR", directory);
+  return runShell(["-s", address, ...flags], { input, env: { XDG_STATE_HOME: directory } });
+}
+
+const run = (...args: Parameters<typeof runReported>) => runReported(...args).then(withoutReport);
+
+function writeFiles(name: string, files: Readonly<Record<string, string>>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name, path)), { recursive: true });
+    writeFileSync(join(directory, name, path), text);
+  }
+}
+
+/** @returns What `describeZnode` gives for each znode, by relative path. */
+async function readAll(
+  root: string,
+  describeZnode = async (path: string): Promise<unknown> => (await zk.getData(path)).text,
+) {
+  const paths = await listSubtree(zk, root, { signal: new AbortController().signal });
+  return Object.fromEntries(
+    await Promise.all(paths.map(async (path) => [path.slice(root.length), await describeZnode(path)])),
+  );
+}
+
+/** Runs a script through a proxy, which calls `meddle` just before it passes on the first multi. */
+async function runRaced(script: string, meddle: () => Promise<unknown>) {
+  let meddled: Promise<unknown> | undefined;
+  using proxy = await startProxy(server.address, () => ({
+    async onRequest(frame) {
+      if (frame.readInt32BE(8) === OpCode.multi) await (meddled ??= meddle());
+    },
+  }));
+  const result = await run(script, [], proxy.address);
+  expect(meddled).toBeDefined();
+  return result;
+}
+
+test("a change is reviewed, checked for drift, and applied in one transaction", async () => {
+  writeFiles("books", { "schema.xml": "a\nb\n", "lang/en": "the", "lang/zknode.data": "own", old: "1" });
+  expect(await run("import /configs/books DIR/books/")).toEqual(silent);
+  await zk.create("/configs/books/live", "me", { mode: "ephemeral" });
+  rmSync(join(directory, "books/old"));
+  writeFiles("books", { "schema.xml": "a\nc\n", new: "2", ".git/HEAD": "x" });
+  const check = "import -f --delete --dry-run --exit-code /configs/books DIR/books";
+  const checked = await run(check);
+  expect(checked).toMatchObject({
+    code: 1,
+    out: [
+      "to create  /configs/books/new  2",
+      "to replace data  /configs/books/schema.xml",
+      ...["@@ -1,2 +1,2 @@", " a", "-b", "+c"],
+      "to delete  /configs/books/old  1",
+      /^plan [0-9a-f]{12}$/m.exec(checked.out),
+      "1 to create, 1 to replace data, 1 to delete, 3 to write with the same data; nothing was written\n",
+    ].join("\n"),
+    err: expect.stringContaining("Hidden files were skipped: .git\n"),
+  });
+  const { out } = await run("import -f --delete --if-different /configs/books DIR/books", ["--json"]);
+  expect(JSON.parse(out)).toMatchObject({ path: "/configs/books", created: 1, replaced: 1, deleted: 1 });
+  expect(await readAll("/configs/books")).toEqual(
+    { "": "", "/lang": "own", "/lang/en": "the", "/live": "me", "/new": "2", "/schema.xml": "a\nc\n" },
+  );
+  const [root, schema] = await Promise.all(
+    ["", "/schema.xml"].map((path) => zk.exists(`/configs/books${path}`)),
+  );
+  expect(schema!.mzxid).toBe(root!.pzxid);
+  expect((await run(check)).code).toBe(0);
+  expect((await run("import --dry-run --exit-code /configs/books DIR/books")).code).toBe(3);
+});
+
+describe("an import writes nothing", () => {
+  async function plant(root: string): Promise<void> {
+    for (const path of ["", "/a", "/b", "/same", "/extra"]) await zk.create(root + path, "old");
+    writeFiles("change", { a: "new", b: "new", c: "new", same: "old", "zknode.data": "old" });
+  }
+
+  test("if its second znode is refused", async () => {
+    await plant("/refused");
+    await zk.setAcl("/refused/b", readOnly);
+    const { code, err } = await run("import -f /refused DIR/change");
+    expect([code, (await zk.getData("/refused/a")).text]).toEqual([1, "old"]);
+    expect(err).toMatch(/No permission to write \/refused\/b.*\nNothing was written\n/);
+  });
+
+  test.each(["b", "same", "extra"])("if another client changes %s meanwhile", async (name) => {
+    const root = `/raced-${name}`;
+    await plant(root);
+    const { code, err } = await runRaced(
+      `import -f --delete --if-different ${root} DIR/change`,
+      () => zk.setData(`${root}/${name}`, "theirs"),
+    );
+    expect([code, (await zk.getData(`${root}/a`)).text]).toEqual([1, "old"]);
+    expect(err).toContain(`${root}/${name}: another client changed it meanwhile\nNothing was written`);
+  });
+
+  test("that another client has just imported, and succeeds", async () => {
+    await plant("/twice");
+    const script = "import -f /twice DIR/change";
+    expect(await runRaced(script, () => run(script))).toEqual(silent);
+    expect((await zk.exists("/twice/a"))!.version).toBe(1);
+  });
+
+  test.each([".git/HEAD", "lost+found/.keep"])(
+    "with --delete from a source that has only %s",
+    async (file) => {
+      const name = `empty-${file.length}`;
+      await plant(`/${name}`);
+      writeFiles(name, { [file]: "x" });
+      const { code, err } = await run(`import -f --delete /${name} DIR/${name}`);
+      expect([code, err]).toEqual([2, expect.stringContaining("The source is empty")]);
+      expect((await zk.exists(`/${name}`))!.numChildren).toBe(4);
+    },
+  );
+
+  test.each([
+    ["a new znode", (root: string) => zk.create(`${root}/kill-switch`, "on")],
+    ["other data", (root: string) => zk.setData(`${root}/a`, "hotfix")],
+    [
+      "a znode created anew",
+      (root: string) => zk.multi().delete(`${root}/a`).create(`${root}/a`, "2").commit(),
+    ],
+    ["another file", () => writeFiles("change", { a: "newer" })],
+  ])("with --plan, after %s", async (name, meddle) => {
+    const root = `/reviewed-${name.replaceAll(" ", "-")}`;
+    await plant(root);
+    const command = `import -f --delete ${root} DIR/change`;
+    const { plan } = JSON.parse((await run(`${command} --dry-run --json`)).out);
+    await meddle(root);
+    const before = await readAll(root);
+    const { code, out } = await run(`${command} --plan ${plan} --json`);
+    expect([code, JSON.parse(out).error.code, await readAll(root)]).toEqual([1, "PLANCHANGED", before]);
+  });
+
+  test("if one request is too large, though its data is not", async () => {
+    writeFiles("limit", { a: "x".repeat(600_000), "z-with-a-long-name": "x".repeat(1_048_500) });
+    const { code, err } = await run("import /limit DIR/limit");
+    expect([code, err, await zk.exists("/limit")]).toEqual([
+      1,
+      expect.stringContaining("jute.maxbuffer"),
+      null,
+    ]);
+  });
+});
+
+describe("an ACL that differs from the JSON", () => {
+  const login = ["--auth", "digest:bob:secret"];
+
+  async function plant(root: string): Promise<void> {
+    for (const path of ["", "/other", "/pw"]) await zk.create(root + path, "old");
+    const children = {
+      other: { data: "new", acl: ["world:anyone:r"] },
+      pw: { data: "hunter2", acl: ["auth::cdrwa"] },
+    };
+    writeFileSync(join(directory, "acl.json"), toJson({ data: "old", children }));
+  }
+
+  test("is drift, and only --acls applies it", async () => {
+    await plant("/acl");
+    const command = "import -f /acl DIR/acl.json";
+    const check = (flags = "") => run(`${command} --dry-run --exit-code ${flags}`, login);
+    expect((await check()).out).toContain(
+      "to replace data  /acl/pw  (everybody can read it)\n(3 bytes -> 7 bytes)\n" +
+        "to keep another ACL  /acl/pw  world:anyone:cdrwa, the source has auth::cdrwa\n",
+    );
+    expect((await check("--show-data")).out).toContain("+hunter2");
+    expect((await run(command, login)).err).toMatch(
+      /^These znodes keep an ACL.*--acls.*: \/acl\/other, \/acl\/pw\nEverybody can read.*: \/acl\/pw\n$/,
+    );
+    expect([(await check()).code, (await check("--no-acls")).code]).toEqual([1, 0]);
+    expect(await run(`${command} --acls`)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("needs a login"),
+    });
+    expect((await runReported(`${command} --acls`, login)).err).toContain("ACL replaced  /acl/pw\n");
+    expect((await check()).code).toBe(0);
+    await expectFailure(zk.getData("/acl/pw"), "NOAUTH");
+  });
+
+  test("shuts readers out before the data is written, and is taken back if that fails", async () => {
+    await plant("/acl-raced");
+    const readAcls = () => readAll("/acl-raced", async (path) => (await zk.getAcl(path)).acl);
+    const before = await readAcls();
+    let read: unknown;
+    const { code, err } = await runRaced(
+      "addauth digest bob:secret\nimport -f --acls /acl-raced DIR/acl.json",
+      async () => {
+        read = await zk.getData("/acl-raced/pw").catch((error: unknown) => error);
+        await zk.setData("/acl-raced", "theirs");
+      },
+    );
+    expect([code, err, read]).toEqual([
+      1,
+      expect.stringContaining("Nothing was written"),
+      expect.any(NoAuthError),
+    ]);
+    expect(await readAcls()).toEqual(before);
+  });
+});
+
+test.each([true, false])(
+  "with ClickHouse Keeper, copies need no whoAmI (recognised: %p)",
+  async (isRecognised) => {
+    const top = `/house-${isRecognised}`;
+    const lines = (...all: string[]) => all.join("\n").replaceAll("TOP", top);
+    await run(
+      lines("create -p TOP/a/open/b 1", "create -p TOP/a/sealed/c", "setAcl TOP/a/sealed world:anyone:r"),
+    );
+    await using keeper = await imitateKeeper(server.address, isRecognised);
+    const script = lines(
+      ...["export TOP/a DIR/house.json", "import TOP/json DIR/house.json", "cp -r TOP/a TOP/copy"],
+      "import -f --delete --dry-run --exit-code TOP/copy DIR/house.json",
+      ...["export TOP/a/open DIR/house/", "import TOP/files DIR/house/"],
+    );
+    expect(await run(script, [], keeper.address)).toMatchObject({ code: 0 });
+    expect(await readAll(`${top}/copy`)).toEqual(await readAll(`${top}/a`));
+    expect((await zk.getAcl(`${top}/json/sealed`)).acl).toEqual(readOnly);
+    expect(keeper.closedAtWhoAmI).toBe(isRecognised ? 0 : 2);
+  },
+);
+
+test.each(["digest:ci:hash:cdrwa,world:anyone:r", "world:everyone:r", "ip:localhost:r"])(
+  "an ACL entry that no server takes is refused before the first write, and by the dry run: %s",
+  async (entry) => {
+    writeFileSync(join(directory, "entry.json"), toJson({ children: { a: { acl: [entry] } } }));
+    for (const flag of ["--dry-run", ""]) {
+      const { code, err } = await runReported(`import ${flag} /entry DIR/entry.json`);
+      expect([code, err]).toEqual([
+        1,
+        expect.stringContaining("The ACL for /entry/a has an entry that is not"),
+      ]);
+    }
+  },
+);
+
+test("a large import says that it is not atomic and what it wrote, and a second run completes it", async () => {
+  const large = "x".repeat(400_000);
+  writeFiles("large", { a: large, b: large, c: large, "d/e": "1" });
+  await zk.create("/large/d", null, { acl: [{ ...readOnly[0], perms: 17 }], parents: true });
+  const { code, err } = await run("import -f /large DIR/large");
+  expect([code, Object.keys(await readAll("/large"))]).toEqual([1, ["", "/a", "/b", "/d"]]);
+  expect(err).toMatch(/^This import is not atomic.*up to \/large\/b: 2 created\. Run the import again/s);
+  await zk.setAcl("/large/d", [{ ...readOnly[0], perms: 31 }]);
+  expect(await run("import -f --if-different /large DIR/large\nexpect /large/d/e 1")).toEqual(silent);
+});
+
+test("an import joins a transaction, and allows for its earlier lines", async () => {
+  writeFiles("part", { a: "file" });
+  const lines =
+    "begin\nimport /joined/one DIR/part/\nimport /joined/two DIR/part/\nset /joined/one/a line\n" +
+    "create /joined/one/extra\nimport -f --delete /joined/one DIR/part/\n";
+  const failed = await run(`${lines}check /nope\ncommit`);
+  expect([failed.err, await zk.exists("/joined")]).toEqual([expect.stringContaining("Line 7 failed"), null]);
+  expect((await run(`${lines}commit`)).code).toBe(0);
+  expect(await readAll("/joined")).toEqual({
+    "": "",
+    "/one": "",
+    "/one/a": "file",
+    "/two": "",
+    "/two/a": "file",
+  });
+});
+
+test("the znodes of a directory get the ACL of their parent, and export says that it drops ACLs", async () => {
+  const login = ["--auth", "digest:bob:secret"];
+  writeFiles("private", { "a/b": "1" });
+  const { out, err } = await run(
+    "create /bobs x auth::cdrwa\nimport /bobs/conf DIR/private\ngetAcl /bobs/conf/a/b\nexport /bobs DIR/bobs/",
+    login,
+  );
+  expect(out).toEndWith("'digest,'bob:fyVmFCwVbTJYrznoSu1koqYEYF0=\n: cdrwa\n");
+  expect(err).toStartWith(
+    "Only JSON keeps ACLs. The directory omits them for /bobs, /bobs/conf, /bobs/conf/a and 1 more",
+  );
+  expect(readdirSync(join(directory, "bobs")).sort()).toEqual(["conf", "zknode.data"]);
+  expect(readFileSync(join(directory, "bobs/conf/a/b"), "utf8")).toBe("1");
+});
+
+test("--delete at the root spares /zookeeper", async () => {
+  writeFiles("root", { only: "1", "zookeeper/quota": "mine" });
+  const { out, err } = await run("import -f --delete --dry-run / DIR/root", ["--auth", "digest:bob:secret"]);
+  expect(out, err).toStartWith("to create  /only  1\n");
+  expect(out).not.toContain("/zookeeper");
+  expect((await run("import -f --delete /zookeeper DIR/root")).code).toBe(2);
+});
+
+test("diff compares an export with servers", async () => {
+  await run(
+    "create -p /drift/a 1\nexport /drift DIR/drift.json\nexport /drift DIR/drift/\ncp /drift /drift2",
+  );
+  await zk.create("/drift/live", null, { mode: "ephemeral" });
+  const diff = (file: string, ...path: string[]) =>
+    runZoon(["diff", join(directory, file), server.address, ...path]);
+  expect(await diff("drift.json", "/drift2")).toEqual(silent);
+  await zk.setData("/drift/a", "2");
+  const changed = { code: 1, out: "changed  /drift/a  1 -> 2\n", err: "" };
+  expect(await Promise.all([diff("drift.json"), diff("drift.json", "/drift/a"), diff("drift", "/drift")]))
+    .toEqual([changed, changed, changed]);
+});
+
+test("diff reads a pipe, and a directory that looks like a server's, and shows where long data differs", async () => {
+  const xml = (port: number) => `<config>\n${"  <same/>\n".repeat(20)}  <port>${port}</port>\n</config>\n`;
+  writeFiles("etc", { "zoo.cfg": "dataDir=/nowhere\n", "log.d/a": "1", "a.xml": xml(80) });
+  await run("import /etc DIR/etc\nexport /etc DIR/etc.json");
+  await zk.setData("/etc/a.xml", xml(81));
+  const results = await Promise.all(
+    ['<(cat "$1/etc.json")', '"$1/etc"'].map((side) =>
+      runProcess([
+        "bash",
+        "-c",
+        `"\${@:3}" diff ${side} "$2" /etc`,
+        "-",
+        directory,
+        server.address,
+        zoonBinary,
+      ])
+    ),
+  );
+  const out = expect.stringMatching(/^changed {2}\/etc\/a.xml\n@@ .*\n- {2}<port>80<.*\n\+ {2}<port>81</s);
+  expect(results).toEqual([{ code: 1, out, err: "" }, { code: 1, out, err: "" }]);
+});
+
+describe.each(["json", "directory"])("for random trees, an export as %s", (format) => {
+  const names = [
+    "a",
+    "A b",
+    ".hidden",
+    "..x",
+    "__proto__",
+    "é",
+    "-f",
+    "n-0000000500",
+    "a\\b",
+    "zookeeper",
+    "1",
+  ];
+  const values = [null, "", "text", "line\r\n", "\ufeff", Uint8Array.of(0, 255, 128)];
+  const roots = Array.from({ length: 40 }, (_, seed) => `/${format}-${seed}`);
+  const forEachRoot = (line: string) =>
+    run(
+      roots.map((root) =>
+        line.replaceAll("ROOT", root).replaceAll("FILE", `DIR${root}${format === "json" ? "" : "/"}`)
+      ).join("\n"),
+    );
+
+  /** Creates znodes, and changes and deletes some of them. */
+  async function change(root: string, chance: Chance, count: number): Promise<void> {
+    const paths = [root];
+    for (let step = 0; step < count; step++) {
+      const [path, data] = [chance.pick(paths), chance.pick(values)];
+      const mode = chance.happens(0.15) ? "ephemeral" : "persistent";
+      const action = chance.weighted({ create: 4, set: 1, delete: path === root ? 0 : 1 });
+      const request = action === "create"
+        ? zk.create(`${path}/${chance.pick(names)}`, data, { mode }).then((made) => paths.push(made.path))
+        : action === "set"
+        ? zk.setData(path, data)
+        : zk.delete(path);
+      // The name may be taken, or the parent ephemeral.
+      await request.catch(() => {});
+    }
+  }
+
+  test("changes nothing when it is imported again", async () => {
+    await Promise.all(roots.map(async (root, seed) => {
+      const chance = new Chance(seed);
+      await zk.create(root, chance.pick(values));
+      await change(root, chance, seed);
+    }));
+    const readStats = () => Promise.all(roots.map((root) => readAll(root, (path) => zk.exists(path))));
+    const before = await readStats();
+    const apply = "import -f --delete --if-different ROOT FILE";
+    expect(await forEachRoot(`export ROOT FILE\n${apply}`)).toMatchObject({ code: 0 });
+    expect(await readStats()).toEqual(before);
+  });
+});

@@ -1,0 +1,395 @@
+/** Scripts of `zoon shell`, and what their exit codes promise. The guide's examples run in docs_test.ts. */
+import { beforeAll, describe, expect, test } from "bun:test";
+import { existsSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { quoteForShell } from "../../../../cli/lib/kit/text/shell_word.ts";
+import { fourLetterWord } from "../../../../src/local_ensemble/four_letter_word.ts";
+import { connect } from "../../../../mod.ts";
+import { freePort } from "../../../../src/local_ensemble/free_port.ts";
+import { expectFailure } from "../../../kit/failure.ts";
+import { Chance } from "../../../kit/chance.ts";
+import { type RunningProcess, type RunOptions, runProcess } from "../../../kit/process.ts";
+import { startProxy } from "../../../kit/proxy.ts";
+import type { RunningServer } from "../../../kit/server.ts";
+import { until } from "../../../kit/wait.ts";
+import { startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { runShell, startOwnServer, useShellFixture } from "../../shell_harness.ts";
+
+const fixture = useShellFixture();
+const { directory } = fixture;
+
+const run = (words: readonly string[], options?: RunOptions) =>
+  runShell(["-s", fixture.server.address, ...words], options);
+
+/** What `wait` prints if its time was over before it had a reply. */
+const noAnswer = /no server of \S+ answered within/;
+
+/** Runs a command that has a short `--timeout`, until the server answers it in time. */
+const runInTime = (words: readonly string[]) =>
+  until("the server to answer in time", async () => {
+    const ended = await run(words);
+    return !noAnswer.test(ended.err) && ended;
+  });
+const textOf = async (path: string) => (await fixture.zk.getData(path)).text;
+
+/**
+ * Runs a line of sh, in which `zoon` is the program under test and the server is named by the environment.
+ */
+const sh = (line: string) =>
+  runProcess(["sh", "-c", `zoon() { ${quoteForShell(zoonBinary)} "$@"; }; ${line}`], {
+    env: { ZOON_SERVER: fixture.server.address },
+  });
+
+let files = 0;
+
+function fileOf(content: string | Uint8Array): string {
+  const file = join(directory, `${files++}.zk`);
+  writeFileSync(file, content);
+  return file;
+}
+
+describe("output that nobody takes", () => {
+  test.each(["", "--keep-going"])("a closed pipe cancels no write %s", async (flag) => {
+    const { path } = await fixture.zk.create("/piped", null, { sequential: true });
+    const { out } = await sh(`seq 200 | sed 's#^#create ${path}/#' | zoon shell ${flag} | head -1`);
+    expect([out, (await fixture.zk.exists(path))?.numChildren]).toEqual([`Created ${path}/1\n`, 200]);
+  });
+
+  test("a closed pipe does not stop an undelete", async () => {
+    await fixture.zk.create("/lost");
+    await Promise.all(Array.from({ length: 6_000 }, (_, at) => fixture.zk.create(`/lost/${at}`)));
+    await sh(`zoon shell deleteall /lost && zoon undelete /lost --data-dir ${fixture.server.dataDir} | true`);
+    expect((await fixture.zk.exists("/lost"))?.numChildren).toBe(6_000);
+  });
+
+  test.skipIf(!existsSync("/dev/full"))("a full disk gives the cause and 1, and stops a script", async () => {
+    await fixture.zk.create("/kept", "x");
+    const commands = ["shell export /kept", "shell ls -R /", "status", "--version", "watch /kept --help"];
+    for (
+      const line of [
+        ...commands.map((words) => `zoon ${words}`),
+        "printf 'export /kept\\ndelete /kept' | zoon shell",
+      ]
+    ) {
+      expect(await sh(`${line} > /dev/full`), line).toMatchObject({
+        code: 1,
+        err: expect.stringContaining("cannot write to standard output: the disk is full"),
+      });
+    }
+    expect(await textOf("/kept")).toBe("x");
+  });
+});
+
+describe("words that would be misread", () => {
+  beforeAll(() => fixture.zk.create("/word", "old"));
+
+  test("-s HOST after the command is refused with both spellings, and --server works there", async () => {
+    for (const command of ["get", "set"]) {
+      const { code, err } = await runShell([command, "/word", "-s", fixture.server.address], {
+        env: { ZOON_SERVER: "" },
+      });
+      expect(code).toBe(2);
+      expect(err).toContain(`zoon shell -s ${fixture.server.address} ${command} /word\n`);
+      expect(err).toContain(`zoon shell ${command} /word --server ${fixture.server.address}\n`);
+    }
+    expect((await runShell(["get", "/word", "--server", fixture.server.address])).out).toBe("old\n");
+  });
+
+  test("-h in place of data writes nothing and says so", async () => {
+    expect(await run(["set", "/word", "-h"])).toMatchObject({ code: 2, out: "" });
+    expect((await run(["create", "/word/p", "-p"])).err).toStartWith("-p is read as a flag");
+    expect((await run(["set", "--", "/word", "-h"])).code).toBe(0);
+    expect(await textOf("/word")).toBe("-h");
+  });
+
+  test("zoon names the shell for the shell's commands", async () => {
+    expect(await sh("zoon get /a")).toEqual({
+      code: 2,
+      out: "",
+      err: "zoon: get is a command of the shell: zoon shell get /a\n",
+    });
+  });
+});
+
+test("exists, expect and wait end with 1 for no, and with 3 if they could not ask", async () => {
+  await fixture.zk.create("/closed", "x", { acl: [{ scheme: "world", id: "anyone", perms: 2 }] });
+  const dead = `127.0.0.1:${await freePort()}`;
+  const codes = await Promise.all(
+    [["exists"], ["expect", "x"], ["wait", "--timeout", "10ms"]].map(([name, ...rest]) =>
+      Promise.all([
+        runInTime([name, "/nope", ...rest]),
+        runInTime([name, "/closed", ...rest]),
+        runShell(["-s", dead, name, "/nope", ...rest]),
+      ].map(async (result) => (await result).code))
+    ),
+  );
+  expect(codes).toEqual([[1, 3, 3], [1, 3, 3], [1, 3, 3]]);
+  expect((await runShell(["-s", dead, "--timeout", "300ms", "--wait-for-connection", "quit"])).code).toBe(1);
+});
+
+test("a digest with a password in place of its hash gets one warning", async () => {
+  const { err } = await run(["create", "/plain-digest", "x", "digest:bob:secret:cdrwa"]);
+  expect(err.match(/An ACL entry/g)).toHaveLength(1);
+});
+
+test("a server that is silent does not keep a command from the others", async () => {
+  const silent = createServer((socket) => socket.on("error", () => {}).resume());
+  await new Promise<void>((done) => silent.listen(0, "127.0.0.1", done));
+  const address = `127.0.0.1:${(silent.address() as { port: number }).port}`;
+  // Without overlapping attempts, each of the silent ones would take 40 minutes.
+  const hosts = `${address},${address.replace("127.0.0.1", "localhost")},${fixture.server.address}`;
+  const clients = await Promise.all([1, 2, 3, 4].map(() => connect(hosts, { sessionTimeoutMs: 7_200_000 })));
+  expect(clients.map((client) => client.server)).toEqual(clients.map(() => fixture.server.address));
+  await Promise.all(clients.map((client) => client.close()));
+  silent.close();
+});
+
+describe("a file", () => {
+  test("with a mistake in line 3 writes nothing", async () => {
+    const file = fileOf("create /one\ncreate /two\ncraete /three\n");
+    const { code, err } = await run(["-f", file]);
+    expect([code, await fixture.zk.exists("/one")]).toEqual([2, null]);
+    expect(err).toStartWith(`${file}, line 3: Command not found craete`);
+  });
+
+  test("is only parsed by --check, without a server", async () => {
+    const dead = `127.0.0.1:${await freePort()}`;
+    expect(await runShell(["-s", dead, "--check", "-f", fileOf("create /a\n")])).toEqual({
+      code: 0,
+      out: "",
+      err: "",
+    });
+  });
+
+  test("may be saved on Windows, and so may that of an import", async () => {
+    const utf16 = (text: string) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le");
+    expect((await run(["-f", fileOf(utf16("# zoë\nset -p /windows/a zoë\n"))])).code).toBe(0);
+    const { out } = await run(["export", "/windows"]);
+    expect((await run(["import", "/windows/b", fileOf(utf16(out))])).code).toBe(0);
+    expect([await textOf("/windows/a"), await textOf("/windows/b/a")]).toEqual(["zoë", "zoë"]);
+  });
+
+  test("carries any bytes from one znode to another", async () => {
+    const bytes = Uint8Array.from({ length: 100_000 }, (_, at) => at * 7);
+    await fixture.zk.create("/bytes", bytes);
+    expect((await run(["--var", "to=/bytes/a b", "-f", fileOf("v = get /bytes\ncreate $to $v")])).code).toBe(
+      0,
+    );
+    expect((await fixture.zk.getData("/bytes/a b")).data).toEqual(bytes);
+  });
+});
+
+describe("a transaction", () => {
+  test("is one txn, and sets its variables at commit", async () => {
+    const { out } = await run([], {
+      input: "begin\ncreate /t\nx = create -s /t/n-\nset /t v\ncommit\necho $x ${x.version}\n",
+    });
+    expect(out).toBe("Created /t\n/t/n-0000000000 0\n");
+    expect((await fixture.zk.exists("/t/n-0000000000"))?.czxid).toBe((await fixture.zk.exists("/t"))!.mzxid);
+  });
+
+  test("names the line at fault, and writes nothing", async () => {
+    const { code, out, err } = await run(["--json"], { input: "begin\ncreate /u\ncheck /t 7\ncommit\n" });
+    expect([code, await fixture.zk.exists("/u")]).toEqual([1, null]);
+    expect(err).toStartWith("version No is not valid : /t\n");
+    expect(err).toEndWith("Stopped at line 3: check /t 7\n");
+    expect(JSON.parse(out.split("\n")[1]).error).toMatchObject({ code: "BADVERSION", line: 3 });
+  });
+
+  test("without a commit is a failure", async () => {
+    expect([(await run([], { input: "begin\ncreate /u\n" })).code, await fixture.zk.exists("/u")]).toEqual([
+      1,
+      null,
+    ]);
+  });
+});
+
+test("--keep-going and --pipeline print and write the same as if each line waited for the one before", async () => {
+  const chance = new Chance(44);
+  const forms = [
+    "create P D",
+    "create P D",
+    "create -s P",
+    "create --if-missing P",
+    "create -p P/x",
+    "create -p -e P/x/y",
+    "create -p --if-missing P/x/y/z",
+    "set -p P/x D",
+    "delete P/x",
+    "delete -v 0 P",
+    "setAcl P/x world:anyone:drwa",
+    "deleteall P",
+    "v = get P",
+    "v = create -s P",
+    "echo $v",
+    "set P D",
+    "set -v 1 P D",
+    "get P",
+    "delete P",
+    "exists P",
+    "ls P",
+    "expect P D",
+    "echo D",
+    "getAcl P",
+    "typo",
+  ];
+  const lines = Array.from(
+    { length: 500 },
+    () =>
+      chance.pick(forms).replace("P", chance.pick(["/a", "/b", "/a/x", "/b/x"])).replace(
+        "D",
+        chance.pick(["1", "2"]),
+      ),
+  );
+  // Once a watch is set, no line is sent ahead.
+  const results = await Promise.all(
+    [["-k", "stat -w /"], ["-k", "stat /"], ["--pipeline", "stat /"]].map(
+      async ([flag, first], side) => {
+        await fixture.zk.create(`/side${side}`, null);
+        const file = fileOf([first, "echo start", ...lines, "ls -R /"].join("\n"));
+        const { out } = await sh(
+          `zoon shell ${flag} -s ${fixture.server.address}/side${side} < ${file} 2>&1`,
+        );
+        return out.slice(out.indexOf("start\n")).split("\n");
+      },
+    ),
+  );
+  expect(results[0].length).toBeGreaterThan(300);
+  expect(results[1]).toEqual(results[0]);
+  const [waited, , pipelined] = results.map((lines) =>
+    lines.filter((line) => !line.includes("is at version"))
+  );
+  expect(pipelined).toEqual(waited);
+});
+
+describe("wait", () => {
+  test("ends with 3 if its time is over before a server has answered", async () => {
+    using mute = await startProxy(fixture.server.address, () => ({ onRequest: () => new Promise(() => {}) }));
+    expect(await runShell(["-s", mute.address, "wait", "/", "--timeout", "10ms"]))
+      .toMatchObject({ code: 3, err: expect.stringMatching(noAnswer) });
+  });
+
+  test("warns that the shell's --timeout does not end it", async () => {
+    const warning = "so wait has no time limit. Put --timeout after wait";
+    const [single, strict, script, limited] = await Promise.all([
+      run(["--timeout", "9s", "wait", "/"]),
+      run(["--timeout", "9s", "--strict", "wait", "/"]),
+      run(["--timeout", "9s", "--strict"], { input: "wait /\nwait /\n" }),
+      runInTime(["--timeout", "9s", "wait", "/never", "--timeout", "10ms"]),
+    ]);
+    expect([single.code, strict.code, script.code]).toEqual([0, 2, 0]);
+    expect(single.err).toEndWith(`${warning}: wait / --timeout 9s\n`);
+    expect(script.err).toMatch(new RegExp(`^stdin, line 1: warning: .*${warning}\n$`));
+    expect(limited.err).toBe("Timed out: /never does not exist after 10 ms\n");
+  });
+
+  const received = async (at: RunningServer) =>
+    Number(/Received: (\d+)/.exec(await fourLetterWord(at, "srvr"))![1]);
+
+  /** Starts a script, and waits until it has set a watch. */
+  async function waiting(
+    script: string,
+    at = fixture.server,
+    flags: readonly string[] = [],
+  ): Promise<RunningProcess> {
+    const child = startZoon(["shell", "-s", at.address, ...flags, "-f", fileOf(script)]);
+    const path = /wait (\S+)/.exec(script)![1];
+    let hasEnded = false;
+    void child.ended.then(() => hasEnded = true);
+    await until(
+      "the watch of the shell",
+      async () => hasEnded || (await fourLetterWord(at, "wchp")).split("\n").includes(path),
+    );
+    return child;
+  }
+
+  test.each<[string, (path: string) => Promise<unknown>]>([
+    ["/new", (path) => fixture.zk.multi().create(path).delete(path).commit()],
+    [" --gone", (path) => fixture.zk.delete(path)],
+    [
+      " --data done",
+      (path) => fixture.zk.setData(path, "not yet").then(() => fixture.zk.setData(path, "done")),
+    ],
+    [" --children 2", (path) => fixture.zk.create(`${path}/a`).then(() => fixture.zk.create(`${path}/b`))],
+    [" --change", (path) => fixture.zk.setData(path, "")],
+  ])("PATH%s ends at the change", async (condition, change) => {
+    const { path } = await fixture.zk.create("/w", "", { sequential: true });
+    const child = await waiting(`wait ${path}${condition}`);
+    await change(`${path}${condition}`.split(" ")[0]);
+    expect([(await child.ended).code, child.err]).toEqual([0, ""]);
+  });
+
+  test("does not poll", async () => {
+    const before = await received(fixture.server);
+    expect((await run(["wait", "/never", "--timeout", "700ms"])).code).toBe(1);
+    expect(await received(fixture.server) - before).toBeLessThan(8);
+  });
+
+  test("goes on over a restart and an expiry, unless the script has lost ephemeral znodes", async () => {
+    const first = await startOwnServer();
+    const plain = await waiting("wait /later", first);
+    const member = await waiting("create -e /me\nwait /others", first);
+    await first.kill();
+    // It knows neither session.
+    const second = await startOwnServer({ clientPort: first.port });
+    await using other = await connect(second.address);
+    for (let count = 0; count < 10; count++) await other.create("/n", null, { sequential: true });
+    await other.create("/later");
+    expect([(await plain.ended).code, (await member.ended).code]).toEqual([0, 3]);
+    expect(member.err).toContain("has lost its ephemeral znodes, such as /me");
+    await other.close();
+    await second.stop();
+  });
+});
+
+test("zoon watch --timeout ends with 124 if nothing changed", async () => {
+  expect(await sh("zoon watch /quiet --once --timeout 1s")).toMatchObject({ code: 124, out: "" });
+});
+
+test("edit and mv change only what was meant", async () => {
+  await run(["create", "-t", "10m", "/lease", "pw"]);
+  expect((await run(["edit", "/lease"], { env: { VISUAL: "echo >>" } })).out).toBe("Nothing changed\n");
+  await run(["edit", "/lease"], { env: { VISUAL: "echo 2 >>" } });
+  await run(["create", "-c", "/lease/box"]);
+  expect(await run(["mv", "/lease", "/moved"])).toMatchObject({ code: 0, out: "" });
+  expect(JSON.parse((await run(["export", "/moved"])).out).znode).toEqual({
+    data: "pw2",
+    ttlMs: 600_000,
+    children: { box: { container: true } },
+  });
+});
+
+test("set -p, create --if-missing, ls -1, du and deleteall of several paths", async () => {
+  const script = `set -p /du/a/x 12345
+    set -p /du/a/x 123
+    create --if-missing /du/a other
+    create --if-missing /du/b 1234567
+    ls -1 /du
+    du /du
+    deleteall --dry-run /du/a /du/b
+    deleteall /du/a/x /du/a /du/nope /du/b`;
+  expect(await run(["-k"], { input: script })).toEqual({
+    code: 1,
+    out: "Created /du/b\na\nb\n10\t4\t/du\n7\t1\t/du/b\n3\t2\t/du/a\n/du/a\n/du/a/x\n/du/b\n",
+    err: `Dry run on ${fixture.server.address}, without a chroot\n` +
+      "Node does not exist: /du/nope\nFailed at line 8: deleteall /du/a/x /du/a /du/nope /du/b\n1 of 8 lines failed\n",
+  });
+  expect((await fixture.zk.getChildren("/du")).children).toEqual([]);
+});
+
+test("the library creates parents and deletes subtrees, also while others do the same", async () => {
+  await Promise.all(
+    Array.from(
+      { length: 1_500 },
+      (_, at) => fixture.zk.create(`/lib/${at % 3}/deep/${at}`, "x", { parents: true }),
+    ),
+  );
+  expect(await fixture.zk.getAllChildrenNumber("/lib")).toBe(1_506);
+  await Promise.all([
+    fixture.zk.delete("/lib", { recursive: true }),
+    fixture.zk.delete("/lib/1", { recursive: true }),
+  ]);
+  expect(await fixture.zk.exists("/lib")).toBeNull();
+  await expectFailure(fixture.zk.delete("/lib", { recursive: true }), "NONODE");
+});

@@ -1,0 +1,142 @@
+/** The Debian package's files, with a small script in the executable's place. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { expect, test } from "bun:test";
+import { scriptNames } from "../../../cli/setup/zk_scripts/names.ts";
+import { buildDebianPackage } from "../../../packaging/debian/build.ts";
+import { runProcessSync } from "../../kit/process.ts";
+import { makeTempDir } from "../../kit/temporary.ts";
+
+/** A package whose program is an empty script. */
+async function buildSmallPackage(architecture: string): Promise<{ file: string; directory: string }> {
+  const directory = makeTempDir();
+  const executable = join(directory, "zoon");
+  writeFileSync(executable, "#!/bin/sh\n");
+  return { file: await buildDebianPackage(architecture, executable, directory), directory };
+}
+
+test.skipIf(Bun.which("dpkg-deb") === null)(
+  "the Debian package has program, unit, configuration, links, manual page and completion",
+  async () => {
+    const { file, directory } = await buildSmallPackage("arm64");
+    const dpkgDeb = (...args: string[]) => runProcessSync(["dpkg-deb", ...args]).out;
+    expect(dpkgDeb("--field", file, "Package", "Architecture")).toBe("Package: zoon\nArchitecture: arm64\n");
+
+    const tree = join(directory, "tree");
+    dpkgDeb("--raw-extract", file, tree);
+    const text = (name: string) => readFileSync(join(tree, name), "utf8");
+    expect(text("usr/bin/zoon")).toBe("#!/bin/sh\n");
+    expect(text("usr/lib/systemd/system/zoon.service")).toContain("ExecStart=/usr/bin/zoon server");
+    expect(text("usr/share/zoon/zoo.cfg")).toContain("dataDir=/var/lib/zookeeper");
+    expect(text("usr/share/zoon/zoo_sample.cfg")).toContain("clientPort=2181");
+    // reconfig changes zoo.cfg, so dpkg must not compare it with the package's.
+    expect(existsSync(join(tree, "DEBIAN/conffiles"))).toBe(false);
+    const manual = gunzipSync(readFileSync(join(tree, "usr/share/man/man1/zoon.1.gz"))).toString();
+    expect(manual).toContain(".SS zoon lock");
+    expect(text("usr/share/bash-completion/completions/zoon")).toContain("complete --bash");
+    for (const name of scriptNames) {
+      expect(text(`usr/lib/zoon/bin/${name}`)).toEndWith(`exec /usr/bin/zoon --as-script ${name} "$@"\n`);
+    }
+  },
+);
+
+/**
+ * Runs a shell script as root on a copy of this system without a ZooKeeper configuration. The copy is
+ * discarded when the script ends.
+ */
+function onSystemCopy(script: string) {
+  const prepare = `
+    mount -t tmpfs tmpfs /mnt
+    mkdir /mnt/upper /mnt/work /mnt/system
+    mount -t overlay overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work /mnt/system
+    mount --rbind /dev /mnt/system/dev
+    cd /mnt/system
+    rm -rf etc/zookeeper etc/alternatives/zookeeper-conf var/lib/dpkg/alternatives/zookeeper-conf
+    # Otherwise each installation would index all manual pages of this machine.
+    rm -f var/lib/man-db/auto-update
+    exec chroot /mnt/system sh -ec "$0"`;
+  const { code, out, err } = runProcessSync(["unshare", "--mount", "sh", "-ec", prepare, script], {
+    env: { LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
+  });
+  return { code, output: out + err };
+}
+
+/** False where tests may not mount, or without Debian's tools. */
+const canInstall = Bun.which("dpkg") !== null && Bun.which("adduser") !== null &&
+  onSystemCopy("true").code === 0;
+const installed = '(dpkg -i "$deb" </dev/null 2>&1)';
+
+test.skipIf(!canInstall)(
+  "an upgrade keeps a zoo.cfg that reconfig has changed, and asks nothing",
+  async () => {
+    const { file } = await buildSmallPackage(debianArchitecture());
+    const { code, output } = onSystemCopy(`
+    deb=${file}
+    ${installed}
+    echo dynamicConfigFile=zoo.cfg.dynamic.1 >> /etc/zookeeper/conf/zoo.cfg
+    ${installed}
+    tail -n 1 /etc/zookeeper/conf/zoo.cfg
+    stat -c %U /etc/zookeeper/conf/zoo.cfg`);
+    expect(output).toEndWith("dynamicConfigFile=zoo.cfg.dynamic.1\nzookeeper\n");
+    expect(code).toBe(0);
+  },
+);
+
+test.skipIf(!canInstall)("the package can be removed when systemctl fails", async () => {
+  const { file } = await buildSmallPackage(debianArchitecture());
+  const { code, output } = onSystemCopy(`
+    deb=${file}
+    mkdir -p /run/systemd/system
+    rm -f /usr/bin/systemctl
+    printf '#!/bin/sh\\necho systemctl "$@"\\nexit 1\\n' > /usr/bin/systemctl
+    chmod 755 /usr/bin/systemctl
+    ${installed}
+    dpkg --purge zoon
+    test ! -e /etc/zookeeper/conf_zoon`);
+  expect(output).toContain("systemctl disable --now zoon.service");
+  expect(code).toBe(0);
+});
+
+test.skipIf(!canInstall)(
+  "the configuration of Debian's package zookeeper stays in use, with a warning about /tmp",
+  async () => {
+    const { file } = await buildSmallPackage(debianArchitecture());
+    const { code, output } = onSystemCopy(`
+    deb=${file}
+    mkdir -p /etc/zookeeper/conf_example
+    echo dataDir=/tmp/zookeeper > /etc/zookeeper/conf_example/zoo.cfg
+    update-alternatives --install /etc/zookeeper/conf zookeeper-conf /etc/zookeeper/conf_example 5
+    ${installed}
+    readlink -f /etc/zookeeper/conf
+    # What the removal of that package does:
+    update-alternatives --remove-all zookeeper-conf
+    dpkg-trigger --by-package=zookeeper /usr/share/zookeeper/bin
+    dpkg --triggers-only --pending
+    readlink -f /etc/zookeeper/conf
+    cat /etc/zookeeper/conf/zoo.cfg`);
+    expect(output).toContain("WARNING: /etc/zookeeper/conf/zoo.cfg says dataDir=/tmp/zookeeper");
+    expect(output).toContain("\n/etc/zookeeper/conf_example\n");
+    expect(output).toEndWith("\n/etc/zookeeper/conf_zoon\ndataDir=/tmp/zookeeper\n");
+    expect(code).toBe(0);
+  },
+);
+
+test.skipIf(!canInstall)(
+  "Debian's package zookeeper does not replace the configuration of a server that is already running",
+  async () => {
+    const { file } = await buildSmallPackage(debianArchitecture());
+    const { code, output } = onSystemCopy(`
+    deb=${file}
+    ${installed}
+    mkdir -p /etc/zookeeper/conf_example
+    update-alternatives --install /etc/zookeeper/conf zookeeper-conf /etc/zookeeper/conf_example 5
+    readlink -f /etc/zookeeper/conf`);
+    expect(output).toEndWith("/etc/zookeeper/conf_zoon\n");
+    expect(code).toBe(0);
+  },
+);
+
+function debianArchitecture(): string {
+  return runProcessSync(["dpkg", "--print-architecture"]).out.trim();
+}

@@ -1,0 +1,51 @@
+/** Real ensembles of Zoon that change their members while they run. */
+import { expect, test } from "bun:test";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { connect, ConnectionLossError } from "../../../mod.ts";
+import { lineOf, listOf, reconfigCfg, startJoining, superClient } from "../../interop/reconfig_checks.ts";
+import { testReconfiguration } from "../../interop/reconfig_suite.ts";
+import { alike, withEnsemble } from "../../kit/ensemble.ts";
+import { runZoon } from "../../kit/zoon.ts";
+
+testReconfiguration(["zoon", "zoon", "zoon"]);
+
+test("an observer without a log is no source of backups, and loses nothing as the only voter", () => {
+  const cfg = { ...reconfigCfg, standaloneEnabled: "false", leaderServes: "no", syncEnabled: "false" };
+  return withEnsemble(alike("zoon"), { cfg }, async (ensemble) => {
+    ensemble.configure(listOf(ensemble.members));
+    const leader = await ensemble.start();
+    await using client = await superClient(ensemble.members.filter((member) => member !== leader));
+    const fourth = await startJoining(ensemble, "zoon", "observer");
+    await client.reconfig({ joining: `server.4=${lineOf(fourth, "observer")}` });
+    await client.create("/unlogged");
+
+    const { zooCfg, home } = fourth;
+    const backup = join(home, "backup");
+    const err = expect.stringMatching(/observer that logs no txns \(syncEnabled=false\).*[uU]se a voter/);
+    expect(await runZoon(["backup", "save", "--require-serving", zooCfg, backup]))
+      .toMatchObject({ code: 1, err });
+    expect(existsSync(backup)).toBe(false);
+    expect(await runZoon(["backup", "save", zooCfg, backup])).toMatchObject({ code: 0, err });
+    for (const words of [["history", "/"], ["at", "now", "ls", "/"]]) {
+      expect(await runZoon([words[0], "--data-dir", zooCfg, ...words.slice(1)])).toMatchObject({ err });
+    }
+
+    await client.reconfig({ joining: `server.4=${lineOf(fourth)}` });
+    await fourth.serves("follower");
+    await client.create("/logged");
+    // The connection may end with the leader, before the reply.
+    await client.reconfig({ leaving: "1,2,3" }).catch((error) => {
+      if (!(error instanceof ConnectionLossError)) throw error;
+    });
+    await fourth.serves("leader");
+    expect(await runZoon(["backup", "save", "--require-serving", zooCfg, `${backup}2`]))
+      .toMatchObject({ code: 0, err: "" });
+    await client.close();
+    await Promise.all(ensemble.members.map((member) => member.kill()));
+    fourth.start();
+    await fourth.serves("leader");
+    await using reader = await connect(fourth.address);
+    expect((await reader.getChildren("/")).children.sort()).toEqual(["logged", "unlogged", "zookeeper"]);
+  });
+});
