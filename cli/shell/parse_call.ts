@@ -77,6 +77,7 @@ export function parseCall(
   }
   const flags = parseFlagValues(command, given);
   const placed = placeOperands(command, words, operands, flags, context.place ?? null);
+  if (context.isPrompt === true) refuseTabAfterPath(command, words, placed);
   const checked = placed.map((word, at) => checkOperand(operandAt(command, at)!, word, flags, context));
   const dataWord = checked[command.operands.findIndex(({ kind }) => kind === "data")];
   const isBase64 = flags.base64 === true && dataWord?.isPending === false && flags.file === undefined;
@@ -451,15 +452,22 @@ export interface QuotingAdvice {
   readonly quotingAdvice?: string;
 }
 
-const lostCompletion =
-  "This line was not run: the Tab after a path arrived as text, and completed nothing. " +
-  "Type the rest of the path, or put a blank before the Tab";
+/** A Tab that is read together with other keys is text. Without its completion, a path may name a parent. */
+function refuseTabAfterPath(command: ShellCommand, words: readonly Word[], operands: readonly Word[]): void {
+  const paths = operands.filter((_, at) =>
+    ["path", "place"].includes(operandAt(command, at)!.kind as string)
+  );
+  if (!words.some((word) => word.source.hasTabAfter && (word.text.startsWith("/") || paths.includes(word)))) {
+    return;
+  }
+  throw wrongUsage(
+    "This line was not run: the Tab after a path arrived as text, and completed nothing. " +
+      "Type the rest of the path, or put a blank before the Tab",
+  );
+}
 
 /** Validates an operand. @returns The operand, made absolute if it is a path. */
 function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], context: CallContext): Word {
-  // A Tab that is read together with other keys is text. Without its completion, the path may name a parent.
-  const isPath = spec.kind === "path" || spec.kind === "place" || word.text.startsWith("/");
-  if (context.isPrompt === true && word.source.hasTabAfter && isPath) throw wrongUsage(lostCompletion);
   if (spec.kind === "place" || spec.kind === "servers") refuseEmptyVariable(word);
   if (!word.isPending) spec.check?.(word, context.isPrompt);
   if (spec.kind !== "path") return word;
