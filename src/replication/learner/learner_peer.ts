@@ -1,6 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { DiskError } from "../../base/disk.ts";
 import type { Socket } from "../../base/network.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import { leaderHasFeature, LearnerFeature } from "../../protocol/peer_features.ts";
 import {
@@ -157,6 +158,13 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   get isUpToDate(): boolean {
     return this.#protocol.isUpToDate;
+  }
+
+  /** True if the leader has answered, and its data is arriving or being written. */
+  get isReceiving(): boolean {
+    const { database, clock } = this.#options;
+    return this.epoch > 0 &&
+      (database.isChanging || clock.monotonicMs() - this.#heardMs < timeouts.report.waitingMs);
   }
 
   get phaseName(): string {

@@ -89,6 +89,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       network,
       () => this.#election.advice,
       () => this.peer?.phaseName === "discovery" ? members.find(this.leaderId) : undefined,
+      () => this.learner?.isReceiving === true,
     );
     core.hub.onClientRefused = (seenZxid) => this.#election.onClient(seenZxid);
     core.hub.words.settings.actions.leadership = this;

@@ -36,6 +36,7 @@ export class Waiting {
   readonly #advise: () => Advice;
   /** The elected leader, until the first packets have passed between it and its followers. */
   readonly #unreached: () => EnsembleMember | undefined;
+  readonly #isReceiving: () => boolean;
   /** Why this server needs the data of a leader; null if its own is good. */
   #damage: string | null = null;
   /** The last attempt to join a leader, if it failed and no other leader was elected since. */
@@ -56,6 +57,7 @@ export class Waiting {
     peerNetwork: MemberNetwork,
     advise: () => Advice,
     unreached: () => EnsembleMember | undefined,
+    isReceiving: () => boolean,
   ) {
     const { clock, network } = core.world;
     const clientPort = (core.config.client ?? core.config.tls?.port)?.port;
@@ -64,6 +66,7 @@ export class Waiting {
     this.#peerNetwork = peerNetwork;
     this.#advise = advise;
     this.#unreached = unreached;
+    this.#isReceiving = isReceiving;
     this.#startMs = core.world.clock.wallMs();
   }
 
@@ -106,11 +109,10 @@ export class Waiting {
         next: getSicknessRemedy(sickness),
       };
     }
-    const isReceiving = isSyncing && this.#unreached() === undefined;
     return {
       ...common,
       cause,
-      reason: failed === null || isReceiving
+      reason: failed === null || (isSyncing && this.#isReceiving())
         ? reasons[cause](formatServers(about))
         : `its last attempt to join server ${failed.leader} failed: ${failed.reason}`,
       next: cause === "missing servers"

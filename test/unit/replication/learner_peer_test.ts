@@ -274,6 +274,17 @@ describe("a leader that cannot be reached", () => {
 });
 
 describe("a leader that is silent", () => {
+  test("after LEADERINFO does not count as one that sends its data", async () => {
+    const { group, third } = await ensemble();
+    const peer = third.follow(1);
+    expect(peer.isReceiving).toBe(false);
+    while (peer.epoch === 0) await group.turn();
+    expect(peer.isReceiving).toBe(true);
+    for (const socket of group.network.sockets.slice(-2)) socket.stalled = true;
+    await group.pass(2000);
+    expect([peer.phaseName, peer.isReceiving]).toEqual(["synchronization", false]);
+  });
+
   test("is left after initLimit during synchronization, and after syncLimit later", async () => {
     const { group, leader, third } = await ensemble();
     third.follow(1);
