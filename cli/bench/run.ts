@@ -6,7 +6,7 @@
  * so that other work on the machine hits all alike. `comparison.ts` then compares each with the first.
  */
 import { dirname } from "node:path";
-import { getClientTls } from "../lib/kit/connect/client_tls.ts";
+import { getClientTls, omitInvalidServerNames } from "../lib/kit/connect/client_tls.ts";
 import { dropForeignTls, formatDroppedTls } from "../lib/kit/connect/foreign_tls.ts";
 import { chooseTarget, printEnsembleNotice } from "../lib/kit/connect/target.ts";
 import { tlsVariables } from "../lib/kit/connect/tls_flags.ts";
@@ -49,6 +49,7 @@ export interface Preset {
  * @throws {CliError} Flags contradict each other, a server cannot be reached, or znodes are left there.
  */
 export async function runBench(flags: BenchFlags, preset?: Preset): Promise<number> {
+  omitInvalidServerNames();
   const question = preset?.question ?? readQuestion(flags);
   checkHtmlFileWritable(flags);
   for (const { load } of question.variants) if (load.ensemble && mustKeepTls(flags)) checkTls(load.ensemble);

@@ -90,6 +90,8 @@ async function startPairAt(host: string, store: string, env?: Record<string, str
   // The server with the higher id dials.
   const servers = await Promise.all([
     start(1, "apache-3.10", {
+      // When Apache dials, its own check of the host refuses an underscore.
+      "ssl.quorum.hostnameVerification": String(!host.includes("_")),
       serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
       secureClientPort: String(securePort),
       secureClientPortAddress: host,
@@ -110,9 +112,8 @@ test.skipIf(!hasIpv6)("a member and the bench reach Apache by TLS at an IPv6 add
   await Promise.all(servers.map((server) => server.kill()));
 });
 
-// It does the same for a name with a final dot.
-test("a member, the shell and the bench reach Apache by TLS at a name with a final dot", async () => {
-  const name = "zk.localhost";
+/** @returns A store for a host name, and an environment in which that name resolves. */
+function prepareName(name: string) {
   const [store, hosts] = [makeTempPath("store.pem"), makeTempPath("hosts")];
   const { key, cert } = buildCertificate({
     subject: commonName(name),
@@ -122,9 +123,21 @@ test("a member, the shell and the bench reach Apache by TLS at a name with a fin
   writeFileSync(hosts, `127.0.0.1 localhost ${name} ${hostname()}\n`);
   // This library gives a process a hosts file of its own.
   ensureDebianPackages(["libnss-wrapper"], () => globSync("/usr/lib/*/libnss_wrapper.so").length > 0);
-  const env = { LD_PRELOAD: "libnss_wrapper.so", NSS_WRAPPER_HOSTS: hosts };
-  const { servers, flags } = await startPairAt(`${name}.`, store, env);
+  return { store, env: { LD_PRELOAD: "libnss_wrapper.so", NSS_WRAPPER_HOSTS: hosts } };
+}
+
+// It does the same for a name with a final dot.
+test("a member, the shell and the bench reach Apache by TLS at a name with a final dot", async () => {
+  const { store, env } = prepareName("zk.localhost");
+  const { servers, flags } = await startPairAt("zk.localhost.", store, env);
   expect(await runZoon(["shell", ...flags, "ls", "/"], { env })).toMatchObject({ code: 0 });
+  expect(await runZoon(["bench", ...flags, ...load], { env })).toMatchObject({ code: 0 });
+  await Promise.all(servers.map((server) => server.kill()));
+});
+
+test("a member and the bench reach Apache by TLS at a name with an underscore", async () => {
+  const { store, env } = prepareName("zk_1.localhost");
+  const { servers, flags } = await startPairAt("zk_1.localhost", store, env);
   expect(await runZoon(["bench", ...flags, ...load], { env })).toMatchObject({ code: 0 });
   await Promise.all(servers.map((server) => server.kill()));
 });

@@ -6,6 +6,7 @@ import type { TlsOptions } from "../../client/types.ts";
 import { isSameBytes } from "../../base/bytes.ts";
 import { dropFinalDot } from "../../base/host.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
+import { toServerName } from "../tls/certificate_names.ts";
 import { offeredCurves } from "../../tls/curves.ts";
 import { parsePemBlocks, tidyPem } from "../../tls/pem.ts";
 import { SystemClock } from "../system_clock.ts";
@@ -82,6 +83,14 @@ const lookUpAll: LookupFunction = (host, _options, done) => {
  */
 export const uncheckedHost: unique symbol = Symbol("uncheckedHost");
 
+/** Key of a TLS option for `zoon bench`: if true, a name that Java would refuse is not sent as SNI. */
+export const omitsInvalidName: unique symbol = Symbol("omitsInvalidName");
+
+type CommandTlsOptions = TlsOptions & {
+  readonly [uncheckedHost]?: string;
+  readonly [omitsInvalidName]?: true;
+};
+
 /**
  * Connects by TLS. Each certificate in `ca` is trusted by itself, as in Java: an authority that another one
  * has signed, and the server's own certificate.
@@ -91,19 +100,24 @@ export const uncheckedHost: unique symbol = Symbol("uncheckedHost");
 export function connectSecurely(
   host: string,
   port: number,
-  { serverName = host, ca, cert, key, ...identity }: TlsOptions & { readonly [uncheckedHost]?: string },
+  { serverName = host, ca, cert, key, ...identity }: CommandTlsOptions,
   onConnected: () => void,
 ): NodeSocket {
   const anchors = (typeof ca === "string" ? [ca] : [...ca ?? []]).map(tidyPemIfString);
   // Deno does not accept the server's own certificate as a trust anchor.
   const checksHere = "deno" in process.versions && anchors.length > 0;
+  const name = dropFinalDot(serverName);
   const socket: TLSSocket = tlsModule().connect({
     ...makeDialOptions(host, port),
     ...identity,
     cert: tidyPemIfString(cert),
     key: prepareKey(key, identity.passphrase),
     // SNI does not allow an IP address. Without a name, Node checks the certificate against the address.
-    ...(isIP(dropFinalDot(serverName)) === 0 ? { servername: dropFinalDot(serverName) } : {}),
+    ...(isIP(name) !== 0
+      ? {}
+      : identity[omitsInvalidName] && toServerName(name) === ""
+      ? { servername: "", checkServerIdentity: (_, shown) => tlsModule().checkServerIdentity(name, shown) }
+      : { servername: name }),
     ...(ca === undefined ? {} : { ca: anchors }),
     allowPartialTrustChain: true,
     ...("bun" in process.versions ? { ecdhCurve: offeredCurves } : {}),

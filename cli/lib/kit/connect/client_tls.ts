@@ -6,7 +6,7 @@ import type { TlsOptions } from "../../../../mod.ts";
 import { decodePasswordFile } from "../../../../src/base/text.ts";
 import { findIgnoredFlagTopic } from "../../../../src/config/java_topics.ts";
 import type { StoreFile, TlsConfig } from "../../../../src/config/tls_config.ts";
-import { uncheckedHost } from "../../../../src/io/network/node_network.ts";
+import { omitsInvalidName, uncheckedHost } from "../../../../src/io/network/node_network.ts";
 import { toServerName, Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
 import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
@@ -27,13 +27,24 @@ import { passwordVariable, tlsVariables } from "./tls_flags.ts";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 let known: { readonly options: TlsOptions | undefined } | null = null;
+let ownOptions = {};
 
 /**
  * @returns How this process connects to servers; undefined without TLS.
  * @throws {CliError} If a file cannot be read.
  */
 export function getClientTls(): TlsOptions | undefined {
-  return (known ??= { options: loadTlsOptions(process.env) }).options;
+  if (known === null) {
+    const options = loadTlsOptions(process.env);
+    known = { options: options && { ...options, ...ownOptions } };
+  }
+  return known.options;
+}
+
+/** Makes the sessions of this process send the same name (SNI) as {@link toBunTlsOptions}. */
+export function omitInvalidServerNames(): void {
+  ownOptions = { [omitsInvalidName]: true };
+  known = null;
 }
 
 /** Makes {@link getClientTls} read the environment again. */
