@@ -6,8 +6,8 @@ import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.10.3. */
-const release = "031ed9f6";
+/** Zoon 0.10.4. */
+const release = "788af7bb";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
