@@ -176,7 +176,7 @@ export class MembershipTracker {
   }
 
   /**
-   * The membership for `/zootracker/config` in the tree. It is never older than the one in the data, so that
+   * The membership for `/zookeeper/config` in the tree. It is never older than the one in the data, so that
    * the next snapshot has it too.
    *
    * @param isServing While clients can read the tree, it must not show a membership that may never be

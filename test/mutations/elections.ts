@@ -2,7 +2,7 @@ import type { Mutation } from "./mutation.ts";
 
 const held = "src/serving/held_connections.ts";
 const followerSync = "src/replication/learner/follower_sync.ts";
-const followerPeer = "src/replication/learner/learner_peer.ts";
+const learnerPeer = "src/replication/learner/learner_peer.ts";
 
 /** Clients that stay through a change of leader, hand-overs, and silent leaders. */
 export const elections: readonly Mutation[] = [
@@ -22,7 +22,7 @@ export const elections: readonly Mutation[] = [
   },
   {
     bug: "clients are held after a leader that does not mark moves",
-    file: followerPeer,
+    file: learnerPeer,
     from: 'if (leaderHasFeature(this.#link?.leaderInfo, "handOver")) return {',
     to: "return {",
     noticedBy: ["test/unit/replication/learner_peer_test.ts"],

@@ -362,7 +362,7 @@ describe("a txn", () => {
   const reconfig = (data: string | null) =>
     entry({
       type: OpCode.reconfig,
-      path: "/zootracker/config",
+      path: "/zookeeper/config",
       data: data === null ? null : new TextEncoder().encode(data),
       version: -1,
     });
@@ -372,7 +372,7 @@ describe("a txn", () => {
     const proposed = membership(v2, [1, 2, 7]);
     expect(tracker.readProposedMembership(reconfig(formatMembership(proposed)), 2)).toEqual(proposed);
     expect(tracker.readProposedMembership(reconfig(null), 2)).toBeNull();
-    expect(tracker.readProposedMembership(entry(create("/zootracker/config")), 2)).toBeNull();
+    expect(tracker.readProposedMembership(entry(create("/zookeeper/config")), 2)).toBeNull();
   });
 
   test("whose text is none is told of, and brings nothing", () => {
