@@ -2,7 +2,7 @@
 import { waitingOf } from "../operator/machines.ts";
 import { ports } from "../sim_config.ts";
 import type { Scenario } from "./scenario.ts";
-import { Stage } from "./stage.ts";
+import { event, Stage } from "./stage.ts";
 import { usualTimes } from "./unnoticed_elections.ts";
 
 const ordinaryReason =
@@ -74,4 +74,27 @@ const reasonOfAFailedJoin: Scenario = {
   },
 };
 
-export const failedJoins: readonly Scenario[] = [lowerMaxbuffer, reasonOfAFailedJoin];
+const silenceAfterLeaderInfo: Scenario = {
+  name: "silence-after-leaderinfo",
+  summary: "A leader falls silent after its first answer. The member names it during the next attempt, too",
+  run(trace) {
+    const stage = new Stage({ ...usualTimes, trace, ownKeys: [{ silentLeaderMs: "0" }] }).start();
+    const [leader, follower] = [stage.leader, stage.server(1)];
+    follower.kill();
+    let attempts = 0;
+    const dropFurtherPackets = () => {
+      attempts++;
+      for (const { remotePort, peer } of follower.host.endpoints) {
+        if (remotePort === ports.quorum) follower.host.blockedPorts.set(peer.remotePort, "drops");
+      }
+    };
+    stage.at(event(follower, "receive", "LEADERINFO"), dropFurtherPackets);
+    stage.at(event(follower, "receive", "LEADERINFO"), dropFurtherPackets);
+    follower.start();
+    stage.until("the second attempt", () => attempts === 2).pass(5000);
+    const { reason } = waitingOf(follower)!;
+    stage.expect(reason.startsWith(`its last attempt to join server ${leader.id} failed: `), reason).settle();
+  },
+};
+
+export const failedJoins: readonly Scenario[] = [lowerMaxbuffer, reasonOfAFailedJoin, silenceAfterLeaderInfo];
