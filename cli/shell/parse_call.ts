@@ -457,9 +457,8 @@ function refuseTabAfterPath(command: ShellCommand, words: readonly Word[], opera
   const paths = operands.filter((_, at) =>
     ["path", "place"].includes(operandAt(command, at)!.kind as string)
   );
-  if (!words.some((word) => word.source.hasTabAfter && (word.text.startsWith("/") || paths.includes(word)))) {
-    return;
-  }
+  const isPath = (word: Word) => paths.includes(word) || /^(?:--[\w-]+=)?\//.test(word.text);
+  if (!words.some((word) => word.source.hasTabAfter && isPath(word))) return;
   throw wrongUsage(
     "This line was not run: the Tab after a path arrived as text, and completed nothing. " +
       "Type the rest of the path, or put a blank before the Tab",

@@ -377,6 +377,7 @@ describe("a Tab that has arrived as text", () => {
     "create /new /jobs\t",
     "path = echo '/jobs'\t",
     "set /jobs --file /dev/\t",
+    "set /jobs --file=/dev/\t",
   ])("is refused at the prompt in %j", async (line) => {
     expect(await runAt("prompt", [line]))
       .toEqual({ codes: [2], children: ["jobs"], err: expect.stringContaining("the Tab after a path") });
