@@ -88,8 +88,14 @@ async function listen(network: Network) {
 }
 
 /** Connects, sends a text and hangs up, as servers do on the election port. */
-async function say(network: Network, port: number, text = "hello", timeoutMs = 5000): Promise<void> {
-  await network.dial("localhost", port, timeoutMs, (socket) => {
+async function say(
+  network: Network,
+  port: number,
+  text = "hello",
+  timeoutMs = 5000,
+  host = "localhost",
+): Promise<void> {
+  await network.dial(host, port, timeoutMs, (socket) => {
     socket.write(new TextEncoder().encode(text));
     socket.end();
     return { onData() {}, onDrain() {}, onClose() {} };
@@ -112,7 +118,9 @@ describe("a dial whose handshake takes longer than its timeout", () => {
     using timers = spyOn(globalThis, "setTimeout");
     const frozen = createServer().listen(0, "127.0.0.1").unref();
     await once(frozen, "listening");
-    const dialled = problem(say(server().network, (frozen.address() as AddressInfo).port, "late", 600_000));
+    const { address, port } = frozen.address() as AddressInfo;
+    // Not localhost: its two addresses would share the timeout.
+    const dialled = problem(say(server().network, port, "late", 600_000, address));
     const [socket] = await once(frozen, "connection");
     frozen.close();
     await once(socket.on("error", () => {}), "readable");
