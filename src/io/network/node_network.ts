@@ -6,7 +6,6 @@ import type { TlsOptions } from "../../client/types.ts";
 import { isSameBytes } from "../../base/bytes.ts";
 import { dropFinalDot } from "../../base/host.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
-import { toServerName } from "../tls/certificate_names.ts";
 import { offeredCurves } from "../../tls/curves.ts";
 import { parsePemBlocks, tidyPem } from "../../tls/pem.ts";
 import { SystemClock } from "../system_clock.ts";
@@ -83,13 +82,13 @@ const lookUpAll: LookupFunction = (host, _options, done) => {
  */
 export const uncheckedHost: unique symbol = Symbol("uncheckedHost");
 
-/** Key of a TLS option for `zoon bench`: if true, a name that Java would refuse is not sent as SNI. */
-export const omitsInvalidName: unique symbol = Symbol("omitsInvalidName");
+/** Key of a TLS option for `zoon bench`: a function that says whether a host name may be sent as SNI. */
+export const maySendName: unique symbol = Symbol("maySendName");
 
-type CommandTlsOptions = TlsOptions & {
+interface CommandTlsOptions extends TlsOptions {
   readonly [uncheckedHost]?: string;
-  readonly [omitsInvalidName]?: true;
-};
+  readonly [maySendName]?: (name: string) => boolean;
+}
 
 /**
  * Connects by TLS. Each certificate in `ca` is trusted by itself, as in Java: an authority that another one
@@ -115,7 +114,7 @@ export function connectSecurely(
     // SNI does not allow an IP address. Without a name, Node checks the certificate against the address.
     ...(isIP(name) !== 0
       ? {}
-      : identity[omitsInvalidName] && toServerName(name) === ""
+      : identity[maySendName]?.(name) === false
       ? { servername: "", checkServerIdentity: (_, shown) => tlsModule().checkServerIdentity(name, shown) }
       : { servername: name }),
     ...(ca === undefined ? {} : { ca: anchors }),

@@ -6,7 +6,8 @@ import { toBunTlsOptions } from "../../../cli/lib/kit/connect/client_tls.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import { ignoringEvents } from "../../../src/base/network.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
-import { connectSecurely, omitsInvalidName } from "../../../src/io/network/node_network.ts";
+import { connectSecurely, maySendName } from "../../../src/io/network/node_network.ts";
+import { toServerName } from "../../../src/io/tls/certificate_names.ts";
 import { FailedHandshakes } from "../../../src/io/tls/failed_handshakes.ts";
 import { PeerNames, type PeerNamesOptions } from "../../../src/io/tls/peer_names.ts";
 import { failure } from "../../kit/failure.ts";
@@ -33,7 +34,7 @@ const dials: Record<string, (host: string, port: number, ca?: string) => Promise
   "a client": (host, port, ca) =>
     once(connectSecurely(findAddress(host), port, { ca, serverName: host }, () => {}), "secureConnect"),
   "a session of the bench"(host, port, ca) {
-    const options = { ca, serverName: host, [omitsInvalidName]: true } as const;
+    const options = { ca, serverName: host, [maySendName]: (name: string) => toServerName(name) !== "" };
     return once(connectSecurely(findAddress(host), port, options, () => {}), "secureConnect");
   },
   "the bench": (hostname, port, ca) =>

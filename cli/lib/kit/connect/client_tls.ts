@@ -6,7 +6,7 @@ import type { TlsOptions } from "../../../../mod.ts";
 import { decodePasswordFile } from "../../../../src/base/text.ts";
 import { findIgnoredFlagTopic } from "../../../../src/config/java_topics.ts";
 import type { StoreFile, TlsConfig } from "../../../../src/config/tls_config.ts";
-import { omitsInvalidName, uncheckedHost } from "../../../../src/io/network/node_network.ts";
+import { maySendName, uncheckedHost } from "../../../../src/io/network/node_network.ts";
 import { toServerName, Usage } from "../../../../src/io/tls/certificate_names.ts";
 import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
 import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
@@ -43,7 +43,7 @@ export function getClientTls(): TlsOptions | undefined {
 
 /** Makes the sessions of this process send the same name (SNI) as {@link toBunTlsOptions}. */
 export function omitInvalidServerNames(): void {
-  ownOptions = { [omitsInvalidName]: true };
+  ownOptions = { [maySendName]: (name: string) => toServerName(name) !== "" };
   known = null;
 }
 
