@@ -2,14 +2,19 @@
  * Ensembles of real servers for tests and benchmarks. Each member is Zoon's or Apache's, and may continue as
  * the other.
  */
-import { globSync, rmSync } from "node:fs";
+import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { silentLogger } from "../../src/base/log.ts";
+import { nodeDisk } from "../../src/io/node_disk.ts";
 import {
   LocalEnsemble,
   type LocalEnsembleOptions,
   type ServerPlan,
 } from "../../src/local_ensemble/local_ensemble.ts";
 import { type Cfg, LocalServer, type Mode, type ServerPlace } from "../../src/local_ensemble/local_server.ts";
+import { epochOf } from "../../src/protocol/zxid.ts";
+import { listByZxid } from "../../src/storage/file_names.ts";
+import { LogReader } from "../../src/storage/log/log_reader.ts";
 import { onCleanUp } from "./clean_up.ts";
 import { buildApacheCommand, type Flavor } from "./server.ts";
 import { makeTempDir } from "./temporary.ts";
@@ -117,6 +122,7 @@ export class Member extends LocalServer {
   }
 
   override start(): void {
+    if (!this.isRunning) this.#finishEpochChange();
     super.start();
     if (this.pid !== undefined) this.#dropFromWatchdog = reportToWatchdog(this.pid);
   }
@@ -169,6 +175,23 @@ export class Member extends LocalServer {
     for (const path of globSync("version-2/snapshot.*.tmp", { cwd: this.dataDir })) {
       rmSync(join(this.dataDir, path));
     }
+  }
+
+  /**
+   * Apache 3.9 and 3.10 do not start if they were killed after they had logged txns of their leader's epoch,
+   * and before they had written that epoch. Their logs have all earlier txns, so no data changes.
+   */
+  #finishEpochChange(): void {
+    if (this.flavor !== "apache-3.9" && this.flavor !== "apache-3.10") return;
+    const log = this.log();
+    if (log.lastIndexOf("Learner received NEWLEADER") <= log.lastIndexOf("Set the current epoch")) return;
+    const [directory, file] = [this.versionDir, join(this.versionDir, "currentEpoch")];
+    if (!existsSync(file)) return;
+    const fromZxid = listByZxid(nodeDisk, directory, "log").at(-1)?.zxid ?? 0;
+    using reader = new LogReader({ disk: nodeDisk, directory, fromZxid, logger: silentLogger });
+    let epoch = 0;
+    while (reader.next()) epoch = epochOf(reader.zxid);
+    if (epoch > parseInt(readFileSync(file, "utf8"))) writeFileSync(file, String(epoch));
   }
 
   #command(): string[] {
