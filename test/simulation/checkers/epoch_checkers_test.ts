@@ -114,6 +114,20 @@ describe("LeaderHasNewestData", () => {
     expect(begun(z(2, 0), 1)).toEqual([]);
   });
 
+  test("judges at the first synchronization, so an ack during a snapshot comes too late", () => {
+    const sendSnapshot = (written: Written) =>
+      written.trace(1, { kind: "acceptedEpoch", epoch: 3 })
+        .trace(1, { kind: "sync", how: "SNAP", zxid: z(1, 1), peer: 2 });
+    expect(sendSnapshot(judged(z(1, 2), 1)).failures).toHaveLength(1);
+    const late = sendSnapshot(judged(z(1, 1), 1)).trace(1, {
+      kind: "ackEpoch",
+      peer: 3,
+      zxid: z(1, 2),
+      epoch: 1,
+    });
+    expect(late.trace(1, { kind: "currentEpoch", epoch: 3 }).failures).toEqual([]);
+  });
+
   test("counts txns that the leader has applied without logging them", () => {
     const applied = judged(z(1, 1), 1)
       .propose(2, z(1, 2)).apply(1, z(1, 2))

@@ -17,6 +17,7 @@ export class LeaderHasNewestData implements Checker {
   readonly property = "LeaderHasNewestData";
   readonly #fail: Fail;
   readonly #data = new Map<number, Data>();
+  readonly #accepted = new Map<number, number>();
   /** By leader: the data of learners that are connected, have acked the epoch and are ahead of the leader. */
   readonly #ahead = new Map<number, Map<number, Data>>();
 
@@ -51,10 +52,14 @@ export class LeaderHasNewestData implements Checker {
       case "learnerLeft":
         ahead?.delete(event.peer);
         return;
+      case "acceptedEpoch":
+        this.#accepted.set(server, event.epoch);
+        return;
       case "currentEpoch":
         data.epoch = event.epoch;
     }
-    const begun = begunEpoch(event);
+    // Discovery ends with the first synchronization. After a snapshot, NEWLEADER comes much later.
+    const begun = event.kind === "sync" ? this.#accepted.get(server) : begunEpoch(event);
     if (begun === undefined) return;
     for (const [learner, { epoch, zxid }] of ahead ?? []) {
       this.#fail(
