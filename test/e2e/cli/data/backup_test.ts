@@ -274,7 +274,10 @@ for (
       symlinkSync(myid, join(home, "myid"));
       writeFileSync(zooCfg, `dataDir=${home}\nclientPort=0\n`);
       const words = ["zk-server-initialize", `--configfile=${zooCfg}`, "--myid=1"];
-      const { code, err } = await runProcess([...prefix, zoonBinary, ...words]);
+      // In a user namespace, root cannot reach a clone in the home directory of another user.
+      const copy = makeTempPath("zoon");
+      copyFileSync(zoonBinary, copy);
+      const { code, err } = await runProcess([...prefix, copy, ...words], { cwd: home });
       expect([code, err.includes("the new files belong to root")]).toEqual([0, prefix.length > 0]);
       expect([statSync(myid).uid, statSync(join(home, "initialize")).uid]).toEqual([
         0,
