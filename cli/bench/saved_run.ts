@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { decodeText } from "../../src/base/text.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
-import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
+import { decodeNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { showText } from "../lib/kit/text/show.ts";
 import { computeMedians, latencyFigures, mapFigures, roundFigures } from "./figures.ts";
 import { mustRunAlone } from "./load/operations.ts";
@@ -128,7 +128,7 @@ export type SavedRun = z.infer<typeof run>;
 /** @throws {CliError} If the file cannot be read, or is not a run of one load on one ensemble. */
 export function readSavedRun(file: string): SavedRun {
   const refuse = (reason: string) => wrongUsage(`${file} cannot be compared: ${showText(reason)}`);
-  const text = decodeText(readNamedFile(file)).trim();
+  const text = decodeNamedFile(file, decodeText).trim();
   // With --ticks the report is the last line.
   const json = tryParseJson(text) ?? tryParseJson(text.slice(text.lastIndexOf("\n") + 1));
   if (json === undefined) throw refuse("it is not JSON. Save a run with zoon bench --json");

@@ -1,6 +1,6 @@
-import { readFileSync } from "node:fs";
 import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typings";
-import { decodeText } from "../../src/base/text.ts";
+import { decodeApacheText } from "../../src/base/text.ts";
+import { readWholeFile } from "../../src/io/read_input.ts";
 import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/kit/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import type { Expected } from "../lib/kit/expected_word.ts";
@@ -160,7 +160,7 @@ function collectVariable(text: string, earlier?: ReadonlyMap<string, string>): R
 function checkClientConfigFile(file: string): string {
   let problem: string | null;
   try {
-    problem = findClientConfigProblem(decodeText(readFileSync(file)));
+    problem = findClientConfigProblem(decodeApacheText(readWholeFile(file)));
   } catch (error) {
     throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));
   }

@@ -1,9 +1,10 @@
 import { ExitCode, wrongUsage } from "../lib/kit/errors.ts";
 import { describeFailure } from "../lib/kit/error_text.ts";
 import { isTerminal } from "../../src/io/process/is_terminal.ts";
+import { isStdinName, readWholeInput, streamStdin } from "../../src/io/read_input.ts";
+import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { decodeLines } from "../lib/kit/text/lines.ts";
 import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";
-import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { type BatchHost, createBatchHost, runBatch } from "./batch.ts";
 import { commandTable } from "./command_table.ts";
 import { findCommand } from "./find_command.ts";
@@ -34,15 +35,15 @@ export async function runShell(options: ShellOptions, words: readonly string[]):
   if (isZkCli) return await (await import("./zkcli/run.ts")).runZkCli(options, words);
   if (words.length > 0) return await runOneCommand(options, words);
   if (files.length === 0 && !checkOnly && !options.isStrict) {
-    const lines = decodeLines(Bun.stdin.stream());
+    const lines = decodeLines(streamStdin());
     return await runScripts(options, [{ name: "stdin", lines }], { historyBytesMax: streamHistoryBytesMax });
   }
-  if (files.indexOf("-") !== files.lastIndexOf("-")) {
+  if (files.filter(isStdinName).length > 1) {
     throw wrongUsage("-f - can read standard input only once");
   }
   const scripts = await Promise.all((files.length === 0 ? ["-"] : files).map(async (file) => ({
     name: file === "-" ? "stdin" : file,
-    lines: await Array.fromAsync(decodeLines([file === "-" ? await Bun.stdin.bytes() : readNamedFile(file)])),
+    lines: await Array.fromAsync(decodeLines([await readScript(file)])),
   })));
   if (!await passesCheck(options, scripts)) return ExitCode.usage;
   if (checkOnly) return ExitCode.done;
@@ -56,8 +57,14 @@ interface Script<Lines = AsyncIterable<string> | Iterable<string>> {
   readonly lines: Lines;
 }
 
+function readScript(file: string): Promise<Uint8Array> {
+  return readWholeInput(file).catch((error: unknown) => {
+    throw wrongUsage(`cannot read ${file === "-" ? "stdin" : file}: ${describeFileError(error)}`);
+  });
+}
+
 function chooseScriptSource({ files }: ShellOptions): "file" | "stdin" {
-  return files.length === 0 || files.includes("-") ? "stdin" : "file";
+  return files.length === 0 || files.some(isStdinName) ? "stdin" : "file";
 }
 
 async function runOneCommand(options: ShellOptions, words: readonly string[]): Promise<number> {

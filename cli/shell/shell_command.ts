@@ -217,7 +217,7 @@ export interface Shell {
    */
   printAll(pieces: Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>): Promise<void>;
   /** Reads a local file, or standard input for `-`. @throws {CliError} If it cannot be read. */
-  readInput(file: string): Promise<Uint8Array>;
+  readInput(file: string, bytesMax?: number): Promise<Uint8Array>;
   /** Lets another program use the terminal while `work` runs. */
   lendTerminal<T>(work: () => Promise<T>): Promise<T>;
   /** Writes a line to stderr. */
@@ -235,7 +235,7 @@ export interface DryRun extends Shell {
    * @returns What a line will read from a local file; null if that is not known before it runs.
    * @throws {CliError} The file cannot be read.
    */
-  peekInput(file: string): Promise<Uint8Array | null>;
+  peekInput(file: string, bytesMax?: number): Promise<Uint8Array | null>;
   /** True if this local file or directory is not expected to change before the line runs. */
   isSettled(file: string): boolean;
   /** Records that a line will write this local file or directory. @throws {CliError} If not writable. */

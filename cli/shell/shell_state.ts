@@ -1,4 +1,3 @@
-import { readFile } from "node:fs/promises";
 import {
   type AddWatchMode,
   BadVersionError,
@@ -6,6 +5,7 @@ import {
   type WatchListener,
   type ZooKeeper,
 } from "../../mod.ts";
+import { isStdinName, readWholeInput } from "../../src/io/read_input.ts";
 import { ExitCode, failure, interrupted, wrongUsage } from "../lib/kit/errors.ts";
 import type { Failure } from "../lib/kit/error_text.ts";
 import { explainRefusal } from "../lib/kit/explain_refusal.ts";
@@ -308,12 +308,12 @@ export class ShellState implements Shell {
     }
   }
 
-  async readInput(file: string): Promise<Uint8Array> {
-    if (file === "-") this.takeStdin();
+  async readInput(file: string, bytesMax?: number): Promise<Uint8Array> {
+    if (isStdinName(file)) this.takeStdin();
     try {
-      return await (file === "-" ? Bun.stdin.bytes() : readFile(file));
+      return await readWholeInput(file, bytesMax);
     } catch (error) {
-      throw wrongUsage(`Cannot read ${file}: ${describeFileError(error)}`);
+      throw wrongUsage(`Cannot read ${file === "-" ? "stdin" : file}: ${describeFileError(error)}`);
     }
   }
 

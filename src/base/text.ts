@@ -1,10 +1,11 @@
+import { getBOMEncoding } from "@exodus/bytes/encoding-browser.js";
 import { decodeLatin1 } from "./bytes.ts";
 
 /**
- * Reads text as people save it, from a file or an environment variable: in any encoding of
- * {@link decodeText}, with the line ends of any system.
+ * Reads text as people save it, from a file or an environment variable, with the line ends of any system.
  *
  * @returns The text without a byte-order mark, and with "\n" at the end of each line.
+ * @throws {EncodingError} If {@link decodeText} refuses the bytes.
  */
 export function normalizeText(source: Uint8Array | string): string {
   const text = typeof source === "string" ? source : decodeText(source);
@@ -22,35 +23,67 @@ export function splitCommaList(text: string): string[] {
   return text.split(",").map((item) => item.trim()).filter((item) => item !== "");
 }
 
-/**
- * Decodes a text file in any usual encoding: UTF-8 or UTF-16, with or without a byte-order mark, else
- * ISO-8859-1.
- */
+/** A file is not text. The message gives cause and remedy, without the file's name. */
+export class EncodingError extends Error {
+  override name = "EncodingError";
+}
+
+/** @returns A decoder for UTF-8, or for the encoding that a byte-order mark at `start` names. */
+export function createTextDecoder(start: Uint8Array, { isLenient = false } = {}): TextDecoder {
+  return new TextDecoder(getBOMEncoding(start) ?? "utf-8", { fatal: !isLenient });
+}
+
+/** Decodes a text file as {@link createTextDecoder} does. @throws {EncodingError} */
 export function decodeText(bytes: Uint8Array): string {
+  const decoder = createTextDecoder(bytes);
+  let text: string;
+  try {
+    text = decoder.decode(bytes);
+  } catch {
+    throw new EncodingError(`it is not valid ${decoder.encoding.toUpperCase()}. Save it as UTF-8`);
+  }
+  return refuseZeroByte(text);
+}
+
+/** Decodes a file in which only ASCII matters, such as PEM. Bytes that are not text become U+FFFD. */
+export function decodeLeniently(bytes: Uint8Array): string {
+  return createTextDecoder(bytes, { isLenient: true }).decode(bytes);
+}
+
+/**
+ * Decodes a file that Apache reads too, such as zoo.cfg. It may also be in ISO 8859-1, as Java reads it, or
+ * have a comment in any other encoding that extends ASCII.
+ *
+ * @throws {EncodingError}
+ */
+export function decodeApacheText(bytes: Uint8Array): string {
   const plain = normalizeToUtf8(bytes);
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(plain);
+    return decodeText(plain);
   } catch {
-    return decodeLatin1(plain);
+    return refuseZeroByte(decodeLatin1(plain));
   }
+}
+
+/** UTF-16 without a byte-order mark would pass as UTF-8 with a zero byte beside each letter. */
+export const zeroByteProblem =
+  "it has a zero byte, as UTF-16 without a byte-order mark has. Save it as UTF-8";
+
+function refuseZeroByte(text: string): string {
+  if (text.includes("\0")) throw new EncodingError(zeroByteProblem);
+  return text;
 }
 
 /**
  * Converts a text file so that ASCII characters can be found in its bytes: removes the byte-order mark, which
  * Notepad adds, and turns UTF-16, which `>` in PowerShell writes, into UTF-8.
+ *
+ * @throws {EncodingError}
  */
 export function normalizeToUtf8(bytes: Uint8Array): Uint8Array {
-  if (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf) return bytes.subarray(3);
-  const encoding = detectEncoding(bytes);
-  return encoding === "utf-8" ? bytes : new TextEncoder().encode(new TextDecoder(encoding).decode(bytes));
-}
-
-/** Detects UTF-16 by its byte-order mark, or by the zero byte of a leading ASCII character. */
-export function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  if (first === 0xfe && second === 0xff) return "utf-16be";
-  if (first === 0 && second > 0) return "utf-16be";
-  return first > 0 && second === 0 ? "utf-16le" : "utf-8";
+  const encoding = getBOMEncoding(bytes);
+  if (encoding === null) return bytes;
+  return encoding === "utf-8" ? bytes.subarray(3) : new TextEncoder().encode(decodeText(bytes));
 }
 
 /** A line of a text file cannot be parsed. The message says why, without the file's name. */

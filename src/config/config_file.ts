@@ -1,4 +1,4 @@
-import { LineError, normalizeText } from "../base/text.ts";
+import { decodeApacheText, LineError, normalizeText } from "../base/text.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import { parseProperties } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem } from "./config_error.ts";
@@ -20,13 +20,12 @@ export interface ConfigFiles {
 
 /** Reads a text file. @returns undefined if it is missing. @throws {ConfigError} If it is unreadable. */
 export function readText(path: string, files: ConfigFiles): string | undefined {
-  let bytes: Uint8Array | undefined;
   try {
-    bytes = files.readFile(path);
+    const bytes = files.readFile(path);
+    return bytes === undefined ? undefined : normalizeText(decodeApacheText(bytes));
   } catch (error) {
     throw new ConfigError([{ where: path, rule: describeReadError(error) }]);
   }
-  return bytes === undefined ? undefined : normalizeText(bytes);
 }
 
 function describeReadError(error: unknown): string {

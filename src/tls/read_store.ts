@@ -1,5 +1,5 @@
 import { decodeBase64 } from "../base/bytes.ts";
-import { normalizeText } from "../base/text.ts";
+import { decodeLeniently, normalizeText } from "../base/text.ts";
 import { JuteError } from "../jute/reader.ts";
 import { DerError, Tag } from "./der.ts";
 import { isJks, readJks } from "./jks.ts";
@@ -31,8 +31,8 @@ export function readStore(file: Uint8Array, password: string, functions: StoreCr
  */
 function decodeToPem(file: Uint8Array): string {
   if (file[0] === Tag.sequence && file[1] === 0x82) return toPem("CERTIFICATE", file);
-  const text = normalizeText(file);
-  return /^\s*LS0tLS1CRUdJTi/.test(text) ? normalizeText(decodeBase64(text)) : text;
+  const text = normalizeText(decodeLeniently(file));
+  return /^\s*LS0tLS1CRUdJTi/.test(text) ? normalizeText(decodeLeniently(decodeBase64(text))) : text;
 }
 
 /** False if the block's base64 is invalid, or lines of it are missing. */

@@ -1,6 +1,6 @@
 import type { PeerCertificate } from "../base/network.ts";
 import { decodeLatin1 } from "../base/bytes.ts";
-import { normalizeText } from "../base/text.ts";
+import { decodeLeniently, normalizeText } from "../base/text.ts";
 import { formatDistinguishedName } from "./certificate.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 import { parsePemBlocks, toPem } from "./pem.ts";
@@ -34,7 +34,7 @@ const label = "X509 CRL";
  * @throws {StoreError} If there is none, or one is damaged.
  */
 export function readRevocationLists(file: Uint8Array): RevocationList[] {
-  const text = file[0] === Tag.sequence ? toPem(label, file) : normalizeText(file);
+  const text = file[0] === Tag.sequence ? toPem(label, file) : normalizeText(decodeLeniently(file));
   const blocks = parsePemBlocks(text).filter((each) => each.label === label);
   if (blocks.length === 0) {
     throw new StoreError("it contains no list of revoked certificates (X509 CRL) in PEM or DER format");

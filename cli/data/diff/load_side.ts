@@ -4,8 +4,8 @@ import { basename, join } from "node:path";
 import { type Acl, NoNodeError, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
-import { decodeText } from "../../../src/base/text.ts";
 import { srvScheme } from "../../../src/client/connection_string.ts";
+import { inputBytesMax } from "../../../src/io/read_input.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { openAcl } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -60,13 +60,13 @@ export interface Side {
 /** @returns Null if the operand is not an export. @throws {CliError} If it is an invalid export. */
 export async function readExport(text: string): Promise<Export | null> {
   if (isJsonFile(text) || isPipe(text)) {
-    const bytes = readNamedFile(text);
+    const bytes = readNamedFile(text, inputBytesMax.export);
     if (!startsLikeJson(bytes)) {
       const problem = bytes.length === 0 ? "is empty" : "does not contain JSON";
       throw wrongUsage(`${text} ${problem}. A pipe can hold only an export; save a backup to a file first`);
     }
     try {
-      return subtreeFromJson(decodeText(bytes));
+      return subtreeFromJson(bytes);
     } catch (error) {
       throw error instanceof CliError ? wrongUsage(`${text}: ${error.message}`) : error;
     }

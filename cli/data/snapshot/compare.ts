@@ -1,4 +1,5 @@
 import { basename } from "node:path";
+import { streamStdin } from "../../../src/io/read_input.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import { readBackup } from "../../lib/server_files/read_backup.ts";
@@ -34,7 +35,7 @@ export async function compareSnapshots(flags: CompareFlags): Promise<ExitCode> {
   const right = loadSubtreeSizes(flags.right, output);
   output.print(`${left.formatSummary()}\n${right.formatSummary()}\n`);
   const comparison = new Comparison(left, right, flags, output);
-  if (flags.interactive) await comparison.runInteractively(decodeLines(process.stdin));
+  if (flags.interactive) await comparison.runInteractively(decodeLines(streamStdin()));
   else comparison.printAll();
   output.end();
   return ExitCode.done;

@@ -9,17 +9,10 @@
  */
 import "reflect-metadata/lite";
 import { X509Certificate } from "node:crypto";
-import {
-  existsSync,
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  statSync,
-} from "node:fs";
+import { existsSync, lstatSync, readdirSync, realpathSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { normalizeText } from "../../../src/base/text.ts";
+import { decodeLeniently, normalizeText } from "../../../src/base/text.ts";
+import { readWholeFile } from "../../../src/io/read_input.ts";
 import { readNames } from "../../../src/io/tls/certificate_names.ts";
 import { openPrivateKey } from "../../../src/io/tls/private_key.ts";
 import { describeTlsError, wrongKeyPassword } from "../../../src/tls/library_error.ts";
@@ -253,7 +246,7 @@ function parseCertificate(text: string, path: string): X509Certificate {
 /** Reads a PEM file. @throws {CliError} If it cannot be read. */
 function readPemFile(path: string): string {
   try {
-    return tidyPem(normalizeText(readFileSync(path)));
+    return tidyPem(normalizeText(decodeLeniently(readWholeFile(path))));
   } catch (error) {
     throw failure(`cannot read ${path}: ${describeFileError(error)}`);
   }

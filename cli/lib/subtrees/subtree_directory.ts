@@ -11,8 +11,9 @@
  * Hidden files belong to the user: they are neither read, written nor deleted. So a znode named `.git` cannot
  * reach into a repository. This file reads such a directory, and `export_directory.ts` writes it.
  */
-import { type Dirent, readdirSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs";
+import { type Dirent, readdirSync, realpathSync, type Stats, statSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
+import { readWholeFile } from "../../../src/io/read_input.ts";
 import { findPathProblem } from "../../../src/protocol/path.ts";
 import { CliError, interrupted, wrongUsage } from "../kit/errors.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";
@@ -65,8 +66,8 @@ export async function readDirectory(directory: string, options: FileOptions): Pr
       const { real, type } = followEntry(entry, above);
       if (type.isDirectory() && entry.name !== dataFile) await read(path, [...above, real]);
       else if (!type.isFile()) throw new Error("it is not a regular file");
-      else if (entry.name === dataFile) own.data = readFileSync(real);
-      else znodes.push({ relativePath: path, data: readFileSync(real), acl: [] });
+      else if (entry.name === dataFile) own.data = readWholeFile(real);
+      else znodes.push({ relativePath: path, data: readWholeFile(real), acl: [] });
       if (znodes.length % filesPerTurn === 0) await pausePeriodically(znodes.length, options);
     }
   };

@@ -22,13 +22,15 @@
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import * as z from "zod/mini";
 import { openAcl } from "../../../mod.ts";
-import { decodeText, LineError } from "../../../src/base/text.ts";
+import { decodeLeniently, decodeText, EncodingError, LineError } from "../../../src/base/text.ts";
 import { findClosestWord } from "../../../src/base/nearest.ts";
+import { inputBytesMax } from "../../../src/io/read_input.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { findPathProblem } from "../../../src/protocol/path.ts";
 import { formatPerms, isOpenAcl, parseAclEntry } from "../kit/text/acl_text.ts";
-import { wrongUsage } from "../kit/errors.ts";
-import { findLineOfKeyPath, parseJson } from "../kit/text/json_lines.ts";
+import { failure, wrongUsage } from "../kit/errors.ts";
+import { DepthError, findLineOfKeyPath, parseJson } from "../kit/text/json_lines.ts";
+import { groupDigits } from "../kit/text/quantities.ts";
 import { fromBase64, toBase64, tryDecodeUtf8 } from "../kit/text/show.ts";
 import { findNumberedParents, guessSequence } from "./sequence_counters.ts";
 import type { ZnodeContent } from "./subtree.ts";
@@ -38,6 +40,9 @@ const version = 1;
 
 /** Number of leading bytes that are read to distinguish JSON from a snapshot. */
 const startBytes = 256;
+
+/** Limit of znodes below each other. Each takes two levels of JSON, and the file itself takes three. */
+const levelsMax = 10_000;
 
 const defaultAcl = { acl: openAcl, hasDefaultAcl: true } as const;
 
@@ -76,7 +81,11 @@ const fileSchema = z.strictObject({
 
 type JsonZnode = z.infer<typeof znodeSchema>;
 
-/** @returns The subtree as indented JSON. @param nodes Parents before their children; the root first. */
+/**
+ * @param nodes Parents before their children; the root first.
+ * @returns The subtree as indented JSON.
+ * @throws {CliError} If `import` would refuse the JSON for its size.
+ */
 export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): string {
   const made = new Map<string, JsonZnode>();
   const numbered = findNumberedParents(nodes);
@@ -98,7 +107,13 @@ export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): str
       (parent.children ??= Object.create(null))[relativePath.slice(slash + 1)] = znode;
     }
   }
-  return JSON.stringify({ format, version, path, znode: made.get("") }, null, 2);
+  const text = JSON.stringify({ format, version, path, znode: made.get("") }, null, 2);
+  if (Buffer.byteLength(text) < inputBytesMax.export) return text;
+  const mebibytes = inputBytesMax.export / 2 ** 20;
+  throw failure(
+    `The JSON of ${path} would be over the limit of ${mebibytes} MiB, so "import" would refuse it. ` +
+      'Export its children one by one, or use "zoon backup save"',
+  );
 }
 
 function dataToJson(data: Uint8Array): string | { base64: string } {
@@ -107,7 +122,7 @@ function dataToJson(data: Uint8Array): string | { base64: string } {
 
 /** True if the bytes begin like a JSON object, as no snapshot does. */
 export function startsLikeJson(bytes: Uint8Array): boolean {
-  return /^\s*\{/.test(decodeText(bytes.subarray(0, startBytes)));
+  return /^\s*\{/.test(decodeLeniently(bytes.subarray(0, startBytes)));
 }
 
 /** True if a regular file begins like a JSON object. False if it cannot be read. */
@@ -130,11 +145,20 @@ export function isJsonFile(path: string): boolean {
  * @returns The path that was exported, and the znodes, parents before their children.
  * @throws {CliError} Says what is wrong, and where.
  */
-export function subtreeFromJson(text: string): { readonly path: string; readonly znodes: ZnodeContent[] } {
+export function subtreeFromJson(
+  bytes: Uint8Array,
+): { readonly path: string; readonly znodes: ZnodeContent[] } {
+  let text = "";
   try {
-    const { path, znode } = parseWithSchema(fileSchema, parseJson(text), []);
+    text = decodeText(bytes);
+    const { path, znode } = parseWithSchema(fileSchema, parseJson(text, 2 * levelsMax + 3), null);
     return { path, znodes: readZnodes(znode) };
   } catch (error) {
+    if (error instanceof EncodingError) throw wrongUsage(`The JSON cannot be read: ${error.message}`);
+    if (error instanceof DepthError) {
+      const limit = `${groupDigits(levelsMax)} levels of znodes`;
+      throw wrongUsage(`The JSON is deeper than the limit of ${limit}. Split it into several subtrees`);
+    }
     if (error instanceof LineError) {
       throw wrongUsage(`This is not JSON: line ${error.line}: ${error.message}`);
     }
@@ -147,53 +171,60 @@ export function subtreeFromJson(text: string): { readonly path: string; readonly
   }
 }
 
-/** The keys that lead to a value. */
-type Keys = readonly PropertyKey[];
-
 class WrongValue extends Error {
-  readonly keys: Keys;
+  /** The keys that lead from the top of the file to the value. */
+  readonly keys: readonly PropertyKey[];
 
-  constructor(keys: Keys, message: string) {
+  /** @param relativePath The znode that has the value; null for a value outside of the znodes. */
+  constructor(relativePath: string | null, keys: readonly PropertyKey[], message: string) {
     super(message);
-    this.keys = keys;
+    const above = relativePath?.split("/").flatMap((name, at) => at === 0 ? ["znode"] : ["children", name]);
+    this.keys = [...above ?? [], ...keys];
   }
 }
 
-function parseWithSchema<S extends z.ZodMiniObject>(schema: S, value: unknown, keys: Keys): z.infer<S> {
+function parseWithSchema<S extends z.ZodMiniObject>(
+  schema: S,
+  value: unknown,
+  relativePath: string | null,
+): z.infer<S> {
   const result = schema.safeParse(value);
   if (result.success) return result.data;
   const [issue] = result.error.issues;
-  if (issue.code !== "unrecognized_keys") throw new WrongValue([...keys, ...issue.path], issue.message);
+  if (issue.code !== "unrecognized_keys") throw new WrongValue(relativePath, issue.path, issue.message);
   const [key] = issue.keys;
   const known = issue.path.length === 0 ? Object.keys(schema.shape) : ["base64"];
   const near = findClosestWord(key, known);
   const advice = near === null ? `the keys are ${known.join(", ")}` : `did you mean "${near}"?`;
-  throw new WrongValue([...keys, ...issue.path, key], `unknown key ${JSON.stringify(key)}; ${advice}`);
+  throw new WrongValue(relativePath, [...issue.path, key], `unknown key ${JSON.stringify(key)}; ${advice}`);
 }
 
 function readZnodes(root: unknown): ZnodeContent[] {
   const nodes: ZnodeContent[] = [];
   // This list grows while the loop iterates over it.
-  const waiting: [string, unknown, Keys][] = [["", root, ["znode"]]];
-  for (const [relativePath, value, keys] of waiting) {
+  const waiting: [string, unknown][] = [["", root]];
+  for (const [relativePath, value] of waiting) {
     if (isTextLeaf(value)) {
-      nodes.push({ relativePath, data: readData(value, keys), ...defaultAcl, kind: "persistent" });
+      nodes.push({ relativePath, data: readData(value, relativePath), ...defaultAcl, kind: "persistent" });
       continue;
     }
-    const znode = parseWithSchema(znodeSchema, value, keys);
+    const znode = parseWithSchema(znodeSchema, value, relativePath);
     nodes.push({
       relativePath,
-      data: readData(znode, keys),
-      ...readAcl(znode, keys),
-      kind: readKind(znode, keys),
+      data: readData(znode, relativePath),
+      ...readAcl(znode, relativePath),
+      kind: readKind(znode, relativePath),
       ...readSequence(znode),
     });
     for (const [name, child] of Object.entries(znode.children ?? {})) {
-      const childKeys = [...keys, "children", name];
       if (name === "" || name.includes("/") || findPathProblem(`/${name}`) !== null) {
-        throw new WrongValue(childKeys, `a znode cannot have the name ${JSON.stringify(name)}`);
+        throw new WrongValue(
+          relativePath,
+          ["children", name],
+          `a znode cannot have the name ${JSON.stringify(name)}`,
+        );
       }
-      waiting.push([`${relativePath}/${name}`, child, childKeys]);
+      waiting.push([`${relativePath}/${name}`, child]);
     }
   }
   return nodes;
@@ -210,29 +241,34 @@ function readSequence({ sequence, children = {} }: JsonZnode): Pick<ZnodeContent
   return sequence > names.length ? { sequence } : {};
 }
 
-function readData({ data }: JsonZnode, keys: Keys): Uint8Array | null {
+function readData({ data }: JsonZnode, relativePath: string): Uint8Array | null {
   if (data === undefined) return null;
   if (typeof data !== "string") {
-    return fromBase64(data.base64) ?? throwWrongValue(keys, "data", "it is not base64");
+    return fromBase64(data.base64) ?? throwWrongValue(relativePath, "data", "it is not base64");
   }
   return data.isWellFormed()
     ? encoder.encode(data)
-    : throwWrongValue(keys, "data", "it has an unpaired Unicode surrogate");
+    : throwWrongValue(relativePath, "data", "it has an unpaired Unicode surrogate");
 }
 
-function readAcl({ acl: entries }: JsonZnode, keys: Keys): Pick<ZnodeContent, "acl" | "hasDefaultAcl"> {
+function readAcl(
+  { acl: entries }: JsonZnode,
+  relativePath: string,
+): Pick<ZnodeContent, "acl" | "hasDefaultAcl"> {
   // ClickHouse Keeper reports the open ACL as an empty one.
   if (entries === undefined || entries.length === 0) return defaultAcl;
   const complaints: string[] = [];
   const acl = entries.flatMap((entry) => parseAclEntry(entry, complaints) ?? []);
-  return complaints.length === 0 ? { acl } : throwWrongValue(keys, "acl", complaints[0]);
+  return complaints.length === 0 ? { acl } : throwWrongValue(relativePath, "acl", complaints[0]);
 }
 
-function readKind({ container, ttlMs }: JsonZnode, keys: Keys): ZnodeContent["kind"] {
+function readKind({ container, ttlMs }: JsonZnode, relativePath: string): ZnodeContent["kind"] {
   if (ttlMs === undefined) return container === true ? "container" : "persistent";
-  return container === true ? throwWrongValue(keys, "ttlMs", "a container cannot have a TTL") : { ttlMs };
+  return container === true
+    ? throwWrongValue(relativePath, "ttlMs", "a container cannot have a TTL")
+    : { ttlMs };
 }
 
-function throwWrongValue(keys: Keys, key: string, message: string): never {
-  throw new WrongValue([...keys, key], message);
+function throwWrongValue(relativePath: string, key: string, message: string): never {
+  throw new WrongValue(relativePath, [key], message);
 }

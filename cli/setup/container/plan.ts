@@ -1,8 +1,9 @@
-import { accessSync, constants, existsSync, readFileSync } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
+import { readWholeFile } from "../../../src/io/read_input.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
 import {
@@ -60,7 +61,7 @@ function withVariables<T>(
   read: (variables: Variables, config: ConfigChoice, file: string | undefined) => T,
 ): T {
   try {
-    const variables = new Variables(process.env, readFileSync);
+    const variables = new Variables(process.env, readWholeFile);
     // Files next to the default zoo.cfg, such as zookeeper-env.sh, may name a different zoo.cfg.
     const file = namedFile ?? readEnvFileVariable("ZOOCFG", chooseConfig(variables, mounts).zooCfg);
     return read(variables, chooseConfig(variables, mounts, file), file);

@@ -1,4 +1,4 @@
-import { normalizeText } from "../../../src/base/text.ts";
+import { decodeText, normalizeText } from "../../../src/base/text.ts";
 import { isSecret } from "../../../src/config/config_error.ts";
 
 /** An invalid environment variable. */
@@ -93,13 +93,14 @@ export class Variables {
     return /^[yt1]/i.test(value);
   }
 
-  #readValueFromFile(name: string): Uint8Array | string {
+  #readValueFromFile(name: string): string {
     const path = this.#values.get(name) ?? "";
     this.#unread.delete(name);
     try {
-      return path === "" ? "" : this.#readFile(path);
+      return path === "" ? "" : decodeText(this.#readFile(path));
     } catch (error) {
-      throw new VariableError(name, `cannot read ${path} (${(error as NodeJS.ErrnoException).code})`);
+      const { code, message } = error as NodeJS.ErrnoException;
+      throw new VariableError(name, `cannot read ${path} (${code ?? message})`);
     }
   }
 }

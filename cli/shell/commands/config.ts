@@ -1,5 +1,4 @@
 /** `config` and `reconfig`: the members of the ensemble. */
-import { readFile } from "node:fs/promises";
 import {
   BadArgumentsError,
   BadVersionError,
@@ -9,7 +8,8 @@ import {
   ZkError,
   type ZooKeeper,
 } from "../../../mod.ts";
-import { decodeText } from "../../../src/base/text.ts";
+import { decodeApacheText } from "../../../src/base/text.ts";
+import { readWholeInput } from "../../../src/io/read_input.ts";
 import { findPlaintextMembers, formatPlaintextPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { getClientTls } from "../../lib/kit/connect/client_tls.ts";
@@ -159,7 +159,7 @@ async function readReconfig(
 
 async function readMembers(file: string): Promise<string> {
   try {
-    return extractMemberLines(decodeText(await readFile(file)));
+    return extractMemberLines(decodeApacheText(await readWholeInput(file)));
   } catch (error) {
     throw wrongUsage(`Error processing ${file}: ${error instanceof Error ? error.message : error}`);
   }

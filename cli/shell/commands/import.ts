@@ -1,6 +1,6 @@
 import { BadArgumentsError, MultiError, NodeExistsError, ZkError } from "../../../mod.ts";
-import { decodeText } from "../../../src/base/text.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
+import { inputBytesMax } from "../../../src/io/read_input.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { explainRefusal, isReservedPath } from "../../lib/kit/explain_refusal.ts";
@@ -102,7 +102,7 @@ export const importCommand = defineCommand({
       if (shell.isSettled(file)) await (await loadDirectory()).readDirectory(file, { signal: shell.signal });
       return;
     }
-    const bytes = await shell.peekInput(file);
+    const bytes = await shell.peekInput(file, inputBytesMax.export);
     if (bytes !== null) await parseExport(file, bytes);
   },
   async run(call, shell): Promise<Answer> {
@@ -143,7 +143,7 @@ export const importCommand = defineCommand({
 async function parseExport(file: string, bytes: Uint8Array): Promise<ZnodeContent[]> {
   const start = Buffer.from(bytes.subarray(0, 6)).toString("hex");
   const unpack = compressedFormats.find(({ firstBytesHex }) => start.startsWith(firstBytesHex))?.unpack;
-  if (unpack === undefined) return (await loadJson()).subtreeFromJson(decodeText(bytes)).znodes;
+  if (unpack === undefined) return (await loadJson()).subtreeFromJson(bytes).znodes;
   const [source, name] = isStreamName(file) ? ["The input", "FILE"] : [file, quoteForShell(file)];
   throw wrongUsage(
     `${source} is compressed. Unpack it into a pipe, and write - as the file: ` +
@@ -154,7 +154,10 @@ async function parseExport(file: string, bytes: Uint8Array): Promise<ZnodeConten
 async function readSource(call: ImportCall, shell: Shell): Promise<Source> {
   const file = call.text(1) || "-";
   if (!isDirectoryOperand(file)) {
-    return { znodes: await parseExport(file, await shell.readInput(file)), isDirectory: false };
+    return {
+      znodes: await parseExport(file, await shell.readInput(file, inputBytesMax.export)),
+      isDirectory: false,
+    };
   }
   if (call.flags.acls) throw wrongUsage("--acls needs JSON, since a directory has no ACLs");
   const progress = shell.progress();

@@ -44,7 +44,8 @@ export function formatColumns(children: ChildList, width: number): Iterable<stri
     const rows = Math.ceil(names.length / columns);
     const columnWidths = Array.from(
       { length: Math.ceil(names.length / rows) },
-      (_, column) => Math.max(...widths.slice(column * rows, (column + 1) * rows)) + gap,
+      (_, column) =>
+        widths.slice(column * rows, (column + 1) * rows).reduce((a, b) => Math.max(a, b), 0) + gap,
     );
     if (columns > 1 && columnWidths.reduce((sum, each) => sum + each) - gap > width) continue;
     return Array.from({ length: rows }, (_, row) => {

@@ -4,8 +4,8 @@
  * place of `cd` and the history. A result that only a server can tell is a placeholder here.
  */
 import { accessSync, constants, statSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { dirname, resolve, sep } from "node:path";
+import { isStdinName, readWholeInput } from "../../../src/io/read_input.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { isStreamName } from "../operands.ts";
@@ -67,14 +67,14 @@ export class DryRunShell extends ShellState implements DryRun {
     return call;
   }
 
-  async peekInput(file: string): Promise<Uint8Array | null> {
-    if (file === "-") this.takeStdin();
+  async peekInput(file: string, bytesMax?: number): Promise<Uint8Array | null> {
+    if (isStdinName(file)) this.takeStdin();
     if (file === "-" || !this.#isFileNameKnown(file) || this.#isWritten(file)) return null;
     try {
       // A pipe can be read only once, and so can /dev/stdin.
       const stats = statSync(file);
       if (isStreamName(file) || !(stats.isFile() || stats.isDirectory())) return null;
-      const bytes = await readFile(file);
+      const bytes = await readWholeInput(file, bytesMax);
       return this.#hasWaited ? null : bytes;
     } catch (error) {
       this.#onFileProblem(`Cannot read ${file}: ${describeFileError(error)}`);

@@ -1,3 +1,4 @@
+import { streamStdin } from "../../../src/io/read_input.ts";
 import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { createBatchHost, runBatch } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
@@ -33,7 +34,7 @@ export function runZkCli(options: ShellOptions, words: readonly string[]): Promi
     if (options.waitForConnection) greet();
     if (words.length > 0) await zkCli.runWords(words);
     else {
-      for await (const text of decodeLines(Bun.stdin.stream(), { isLenient: true })) {
+      for await (const text of decodeLines(streamStdin(), { isLenient: true })) {
         if (!shell.signal.aborted) await zkCli.runLine({ number: shell.history.length, text });
         if (shell.quitting || shell.signal.aborted) break;
       }

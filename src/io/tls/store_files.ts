@@ -1,14 +1,14 @@
 /** Reads the files that the TLS keys of zoo.cfg name. Each error names the file and its key. */
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { DiskError, type DiskErrorCode } from "../../base/disk.ts";
-import { decodePasswordFile } from "../../base/text.ts";
+import { decodePasswordFile, EncodingError } from "../../base/text.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { StoreFile } from "../../config/tls_config.ts";
 import { describeTlsError } from "../../tls/library_error.ts";
 import { readStore } from "../../tls/read_store.ts";
 import { type Store, StoreError } from "../../tls/store.ts";
 import { userName } from "../process_info.ts";
+import { InputLimitError, readWholeFile } from "../read_input.ts";
 import { storeCrypto } from "./store_crypto.ts";
 
 /** @returns The certificates of a trust store, also as PEM. There is at least one. @throws {ConfigError} */
@@ -30,7 +30,7 @@ export function openStore(file: StoreFile): Store {
   const { key } = file;
   const password = file.passwordPath === undefined
     ? file.password
-    : decodePasswordFile(read(file.passwordPath, `${key}.passwordPath`));
+    : parseFile(file.passwordPath, `${key}.passwordPath`, "read", decodePasswordFile);
   return parseFile(file.path, `${key}.location`, "read", (bytes) => readStore(bytes, password, storeCrypto));
 }
 
@@ -39,7 +39,7 @@ export function parseFile<T>(path: string, key: string, verb: string, parser: (b
   try {
     return parser(read(path, key));
   } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
+    if (!(error instanceof StoreError || error instanceof EncodingError)) throw error;
     throw makeFileError(path, key, `cannot be ${verb}: ${error.message}`);
   }
 }
@@ -55,8 +55,9 @@ export function useFileOrThrow<T>(path: string, key: string, use: () => T): T {
 
 function read(path: string, key: string): Uint8Array {
   try {
-    return readFileSync(path);
+    return readWholeFile(path);
   } catch (error) {
+    if (error instanceof InputLimitError) throw makeFileError(path, key, `cannot be read: ${error.message}`);
     const { code } = error as { readonly code: DiskErrorCode };
     const reason = code === "EACCES"
       ? `permission denied for ${userName()}, the user that runs this server`

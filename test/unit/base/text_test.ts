@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { decodeLatin1 } from "../../../src/base/bytes.ts";
 import {
+  decodeApacheText,
   decodePasswordFile,
   decodeText,
   normalizeText,
@@ -23,13 +24,32 @@ describe("a text file", () => {
       ["UTF-8 with a byte-order mark", utf8.encode(`\ufeff${text}`)],
       ["UTF-16 little-endian with a mark", utf16(`\ufeff${text}`, true)],
       ["UTF-16 big-endian with a mark", utf16(`\ufeff${text}`, false)],
-      ["UTF-16 little-endian", utf16(text, true)],
-      ["UTF-16 big-endian", utf16(text, false)],
-      ["ISO-8859-1", Uint8Array.from(text, (char) => char.charCodeAt(0))],
     ] as const
   ) {
-    test(`is read in ${name}`, () => expect(decodeText(bytes)).toBe(text));
+    test(`is read in ${name}`, () =>
+      expect([decodeText(bytes), decodeApacheText(bytes)]).toEqual([text, text]));
   }
+
+  test("is refused if it does not decode, with the name of the encoding", () => {
+    expect(() => decodeText(Buffer.from(text, "latin1"))).toThrow("not valid UTF-8");
+    for (const decode of [decodeText, decodeApacheText]) {
+      expect(() => decode(utf16(`\ufeff${text}`, true).subarray(0, -1))).toThrow("not valid UTF-16LE");
+    }
+  });
+
+  test("is refused in UTF-16 without a mark, also if it is valid UTF-8", () => {
+    for (const isLittleEndian of [true, false]) {
+      expect(() => decodeText(utf16("a=1", isLittleEndian))).toThrow("zero byte");
+      for (const each of ["a=1", text]) {
+        expect(() => decodeApacheText(utf16(each, isLittleEndian))).toThrow("zero byte");
+      }
+    }
+  });
+
+  test("may be in ISO 8859-1, or have a comment in GBK, if Apache reads it too", () => {
+    expect(decodeApacheText(Buffer.from(text, "latin1"))).toBe(text);
+    expect(decodeApacheText(Buffer.from("#\xc5\xe4\xd6\xc3\na=1", "latin1"))).toEndWith("\na=1");
+  });
 
   test("may be empty, or have one byte", () => {
     expect(decodeText(new Uint8Array())).toBe("");
@@ -48,7 +68,7 @@ describe("a text file", () => {
 test("text has the same lines, whichever system saved it", () => {
   for (const saved of ["a\nb\n", "\ufeffa\r\nb\r\n", "a\rb\r", "a\r\r\n\ufeffb\n"]) {
     expect(normalizeText(saved)).toBe("a\nb\n");
-    expect(normalizeText(Buffer.from(saved, "utf16le"))).toBe("a\nb\n");
+    expect(normalizeText(Buffer.from(`\ufeff${saved}`, "utf16le"))).toBe("a\nb\n");
   }
   expect(decodePasswordFile(Buffer.from("\ufeff open sesame \r\n\r\n", "utf16le"))).toBe(" open sesame ");
   expect(splitCommaList(" a, b ,,c,")).toEqual(["a", "b", "c"]);

@@ -5,7 +5,7 @@
 import { limits } from "../../../../src/base/limits.ts";
 import type { ClientOptions } from "../../../../src/client/types.ts";
 import { parseProperties } from "../../../../src/quorum/properties.ts";
-import { readNamedText } from "../files/read_named_file.ts";
+import { readApacheText } from "../files/read_named_file.ts";
 import { warnOnce } from "../output.ts";
 import { tlsVariables } from "./tls_flags.ts";
 
@@ -54,7 +54,7 @@ export function readApacheClientSettings(
   }
   const file = environment[tlsVariables.clientConfiguration] || undefined;
   if (file !== undefined) {
-    for (const [key, { value }] of parseProperties(readNamedText(file))) {
+    for (const [key, { value }] of parseProperties(readApacheText(file))) {
       add(key, { value: value.trim(), where: file });
     }
   }

@@ -15,7 +15,7 @@ import { makeKerberosMechanism } from "./client_kerberos.ts";
 import { CliError, wrongUsage } from "../errors.ts";
 import { getBuiltInProperty } from "../java_properties.ts";
 import { writeErr } from "../output.ts";
-import { readNamedText } from "../files/read_named_file.ts";
+import { readApacheText } from "../files/read_named_file.ts";
 
 /**
  * @param file Value of `--jaas`. Without it the environment may name a JAAS file, or have settings of
@@ -56,7 +56,7 @@ function readLoginModules(
   propertyOf: JavaProperties,
 ): readonly LoginModule[] | undefined {
   try {
-    return parseJaas(readNamedText(path), propertyOf).get(section);
+    return parseJaas(readApacheText(path), propertyOf).get(section);
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     throw wrongUsage(`${path}:${error.line}: ${error.message}`);

@@ -20,7 +20,7 @@ import {
   warnOfIgnoredSettings,
 } from "./apache_client_settings.ts";
 import { wrongUsage } from "../errors.ts";
-import { readNamedFile } from "../files/read_named_file.ts";
+import { decodeNamedFile, readNamedFile } from "../files/read_named_file.ts";
 import { warnOnce } from "../output.ts";
 import { passwordVariable, tlsVariables } from "./tls_flags.ts";
 
@@ -75,7 +75,7 @@ export function readClientKey(store: StoreFile): KeyAndCertificate {
 }
 
 function readStorePassword({ password, passwordPath }: Pick<StoreFile, "password" | "passwordPath">): string {
-  return passwordPath === undefined ? password : decodePasswordFile(readNamedFile(passwordPath));
+  return passwordPath === undefined ? password : decodeNamedFile(passwordPath, decodePasswordFile);
 }
 
 /** Reads the files that the environment names. They may be PEM, PKCS12 or JKS. @throws {CliError} */

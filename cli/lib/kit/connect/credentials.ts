@@ -1,7 +1,7 @@
 /** Reads the credentials of a session from flags, files and the environment. */
-import { readFileSync } from "node:fs";
 import type { ClientOptions, Credentials, SaslOptions } from "../../../../mod.ts";
 import { normalizeText } from "../../../../src/base/text.ts";
+import { readWholeFile } from "../../../../src/io/read_input.ts";
 import { type CredentialFlags, credentialsVariable } from "./client_flags.ts";
 import { readJaasUser } from "./client_jaas.ts";
 import { wrongUsage } from "../errors.ts";
@@ -66,7 +66,7 @@ function parseLines(text: string, source: string): ReturnType<typeof parse>[] {
 
 function readSecret(path: string): string {
   try {
-    return normalizeText(readFileSync(path));
+    return normalizeText(readWholeFile(path));
   } catch (error) {
     throw wrongUsage(`--auth-file: ${describeFileError(error)}`);
   }

@@ -2,9 +2,9 @@
  * Finds the client ports of the server that is installed on this machine. It reads only the lines that name
  * them: that is fast, and works for a user who may not read the server's keys and data.
  */
-import { readFileSync } from "node:fs";
 import { formatHostAndPort } from "../../../../src/base/host.ts";
-import { normalizeText } from "../../../../src/base/text.ts";
+import { decodeApacheText, normalizeText } from "../../../../src/base/text.ts";
+import { readWholeFile } from "../../../../src/io/read_input.ts";
 import { parseMemberLines } from "../../../../src/quorum/member_lines.ts";
 import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../../src/quorum/membership.ts";
 import { parsePropertiesLeniently } from "../../../../src/quorum/properties.ts";
@@ -76,7 +76,7 @@ function readConfigKeys(path: string | undefined): Map<string, string> {
 
 function readTextOrEmpty(path: string | undefined): string {
   try {
-    return path === undefined ? "" : normalizeText(readFileSync(path));
+    return path === undefined ? "" : normalizeText(decodeApacheText(readWholeFile(path)));
   } catch {
     return "";
   }

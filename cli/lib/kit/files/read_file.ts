@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
 import { userName } from "../../../../src/io/process_info.ts";
+import { readWholeFile } from "../../../../src/io/read_input.ts";
 
 /**
  * Reads a file for a configuration.
@@ -8,7 +8,7 @@ import { userName } from "../../../../src/io/process_info.ts";
  */
 export function readFile(path: string): Uint8Array | undefined {
   try {
-    return readFileSync(path);
+    return readWholeFile(path);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;

@@ -1,28 +1,65 @@
 /**
  * Finds places in JSON text. `JSON.parse` tells neither the line of an error nor that a key is given twice.
  */
+import { type JSONVisitor, printParseErrorCode, visit } from "jsonc-parser/lib/esm/main.js";
 import { LineError } from "../../../../src/base/text.ts";
 
-/** @throws {LineError} If the text is not JSON, or an object has a key twice. */
-export function parseJson(text: string): unknown {
-  try {
-    const value: unknown = JSON.parse(text);
-    if (countKeys(text) === countKeys(JSON.stringify(value))) return value;
-  } catch {
-    // The scanner is slower, but reports the line number.
-  }
-  new Scanner(text, () => {}).scan();
-  return JSON.parse(text);
+/** JSON is nested more deeply than its reader allows. */
+export class DepthError extends Error {
+  override name = "DepthError";
 }
 
-/** In valid JSON, each colon outside of a string follows a key. */
-function countKeys(text: string): number {
-  let [count, isInString] = [0, false];
+/**
+ * @param depthMax Limit of objects and lists inside each other.
+ * @throws {LineError | DepthError} A LineError if the text is not JSON, or an object has a key twice.
+ */
+export function parseJson(text: string, depthMax: number): unknown {
+  const keyCount = countKeys(text, depthMax);
+  try {
+    const value: unknown = JSON.parse(text);
+    if (keyCount === countKeys(JSON.stringify(value), depthMax)) return value;
+  } catch {
+    // The parser below is slower, but reports the line.
+  }
+  const keys: Set<string>[] = [];
+  visitJson(text, {
+    onObjectBegin: () => void keys.push(new Set()),
+    onObjectEnd: () => void keys.pop(),
+    onObjectProperty(key, _offset, _length, line) {
+      if (keys.at(-1)!.has(key)) {
+        throw new LineError(line + 1, `the key ${JSON.stringify(key)} is given twice`);
+      }
+      keys.at(-1)!.add(key);
+    },
+    // The message quotes nothing, since the text may contain a password.
+    onError(code, _offset, _length, line, column) {
+      const problem = printParseErrorCode(code).replace(/\B[A-Z]/g, " $&").toLowerCase();
+      throw new LineError(line + 1, `${problem} in column ${column + 1}`);
+    },
+  });
+  throw new LineError(1, "a mistake follows, but it is nested too deeply to find its line");
+}
+
+/** The parser is recursive. It stops early if the stack is full, after some thousands of levels. */
+function visitJson(text: string, visitor: JSONVisitor): void {
+  try {
+    visit(text, visitor, { disallowComments: true });
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+  }
+}
+
+/** In valid JSON, each colon outside of a string follows a key. @throws {DepthError} */
+function countKeys(text: string, depthMax: number): number {
+  let [count, depth, isInString] = [0, 0, false];
   for (let at = 0; at < text.length; at++) {
     const char = text[at];
     if (char === "\\") at++;
     else if (char === '"') isInString = !isInString;
-    else if (char === ":" && !isInString) count++;
+    else if (isInString) continue;
+    else if (char === ":") count++;
+    else if (char === "}" || char === "]") depth--;
+    else if ((char === "{" || char === "[") && ++depth > depthMax) throw new DepthError();
   }
   return count;
 }
@@ -33,104 +70,21 @@ function countKeys(text: string): number {
  */
 export function findLineOfKeyPath(text: string, keys: readonly PropertyKey[]): number {
   let found = 0;
-  new Scanner(text, (path, offset) => {
-    if (path.every((key, at) => key === keys[at])) found = offset;
-  }).scan();
-  return lineAt(text, found);
-}
-
-function lineAt(text: string, offset: number): number {
-  return text.slice(0, offset).split("\n").length;
-}
-
-const blanks = /[ \t\r\n]*/y;
-const plainCharacters = /[^"\\\0-\x1f]*/y;
-const escape = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y;
-const literal = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
-
-class Scanner {
-  readonly #text: string;
-  readonly #onValue: (path: readonly PropertyKey[], offset: number) => void;
-  readonly #path: PropertyKey[] = [];
-  #at = 0;
-
-  constructor(text: string, onValue: (path: readonly PropertyKey[], offset: number) => void) {
-    this.#text = text;
-    this.#onValue = onValue;
-  }
-
-  scan(): void {
-    this.#scanValue();
-    this.#skip(blanks);
-    if (this.#at < this.#text.length) this.#fail("the end");
-  }
-
-  #scanValue(): void {
-    this.#skip(blanks);
-    this.#onValue(this.#path, this.#at);
-    if (this.#consume("{")) {
-      const keys = new Set<string>();
-      this.#scanItems("}", () => this.#scanKey(keys));
-    } else if (this.#consume("[")) {
-      let index = 0;
-      this.#scanItems("]", () => index++);
-    } else if (this.#consume('"')) {
-      this.#scanRestOfString();
-    } else if (!this.#skip(literal)) {
-      this.#fail("a value");
-    }
-  }
-
-  #scanItems(end: string, readKey: () => PropertyKey): void {
-    if (this.#consume(end)) return;
-    do {
-      this.#path.push(readKey());
-      this.#scanValue();
-      this.#path.pop();
-    } while (this.#consume(","));
-    if (!this.#consume(end)) this.#fail(`"," or "${end}"`);
-  }
-
-  #scanKey(earlier: Set<string>): string {
-    if (!this.#consume('"')) this.#fail("a key in double quotes");
-    const start = this.#at - 1;
-    this.#scanRestOfString();
-    const quoted = this.#text.slice(start, this.#at);
-    const key: string = JSON.parse(quoted);
-    if (earlier.has(key)) {
-      throw new LineError(lineAt(this.#text, start), `the key ${quoted} is given twice`);
-    }
-    earlier.add(key);
-    if (!this.#consume(":")) this.#fail('":"');
-    return key;
-  }
-
-  #scanRestOfString(): void {
-    do this.#skip(plainCharacters); while (this.#skip(escape));
-    if (this.#text[this.#at] === "\\") this.#fail("an escape such as \\n or \\\\");
-    if (this.#text[this.#at] !== '"') this.#fail("a closing quote");
-    this.#at++;
-  }
-
-  #consume(char: string): boolean {
-    this.#skip(blanks);
-    if (this.#text[this.#at] !== char) return false;
-    this.#at++;
-    return true;
-  }
-
-  #skip(pattern: RegExp): boolean {
-    pattern.lastIndex = this.#at;
-    if (!pattern.test(this.#text)) return false;
-    this.#at = pattern.lastIndex;
-    return true;
-  }
-
-  #fail(expected: string): never {
-    // Show only one character, since the text may contain a password.
-    const rest = this.#text.slice(this.#at, this.#at + 1).trim();
-    const end = this.#at < this.#text.length ? "the end of the line" : "the end of the text";
-    const found = rest === "" ? end : JSON.stringify(rest);
-    throw new LineError(lineAt(this.#text, this.#at), `expected ${expected}, found ${found}`);
-  }
+  const onValue = (
+    _offset: number,
+    _length: number,
+    line: number,
+    _column: number,
+    getPath: () => PropertyKey[],
+  ) => {
+    const isOnPath = getPath().every((key, at) => key === keys[at]);
+    if (isOnPath) found = line;
+    return isOnPath;
+  };
+  visitJson(text, {
+    onObjectBegin: onValue,
+    onArrayBegin: onValue,
+    onLiteralValue: (_value, ...place) => onValue(...place),
+  });
+  return found + 1;
 }

@@ -1,12 +1,14 @@
-import { detectEncoding } from "../../../../src/base/text.ts";
+import { createTextDecoder, zeroByteProblem } from "../../../../src/base/text.ts";
 import { countInput } from "../../../../src/io/process/jit_policy.ts";
+import { inputBytesMax, InputLimitError } from "../../../../src/io/read_input.ts";
 import { wrongUsage } from "../errors.ts";
 
 /**
  * Splits a script into lines without their endings. The last line needs none.
  *
  * @param isLenient Bytes that are no text become U+FFFD, as in Java.
- * @throws {CliError} If it is neither UTF-8 nor UTF-16: its data would be stored with other characters.
+ * @throws {CliError} If it does not decode, since its data would be stored with other characters; or if a
+ *   line is over the limit.
  */
 export async function* decodeLines(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -19,15 +21,22 @@ export async function* decodeLines(
     try {
       return decoder?.decode(chunk, { stream: chunk !== undefined }) ?? "";
     } catch {
-      throw wrongUsage(`the script is not UTF-8, at line ${number} or later: save it as UTF-8`);
+      const encoding = decoder!.encoding.toUpperCase();
+      throw wrongUsage(`the script is not ${encoding}, at line ${number} or later: save it as UTF-8`);
     }
   };
   for await (const chunk of joinFirstChunks(bytes)) {
     countInput(chunk.length);
-    decoder ??= new TextDecoder(detectEncoding(chunk), { fatal: !isLenient });
+    if (decoder === null && !isLenient && chunk.subarray(0, 2).includes(0)) {
+      throw wrongUsage(`cannot read the script: ${zeroByteProblem}`);
+    }
+    decoder ??= createTextDecoder(chunk, { isLenient });
     const lines = decode(chunk).split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
+    if (rest.length > inputBytesMax.ordinary) {
+      throw wrongUsage(`cannot read line ${number}: ${new InputLimitError(inputBytesMax.ordinary).message}`);
+    }
     for (const line of lines) {
       number++;
       yield stripBomAndCarriageReturn(line);

@@ -32,7 +32,9 @@ export function formatTableLines(
   { width = Infinity, paint = plain }: TableOptions = {},
 ): string[] {
   const cells = [columns.map(({ title }): Cell => ({ text: title, style: "dim" })), ...rows];
-  const widths = columns.map((_, column) => Math.max(...cells.map((row) => widthOf(row[column]))));
+  const widths = columns.map((_, column) =>
+    cells.reduce((most, row) => Math.max(most, widthOf(row[column])), 0)
+  );
   const shown = selectFittingColumns(columns, widths, width);
   return cells.map((row) => {
     let line = "";

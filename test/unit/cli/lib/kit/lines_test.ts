@@ -22,6 +22,12 @@ describe("a script for the shell", () => {
     expect(await read(new Uint8Array())).toEqual([]);
   });
 
+  test("is refused in UTF-16 without a byte-order mark", async () => {
+    expect((await read(utf16.subarray(2)).catch((thrown) => thrown)).message).toContain(
+      "UTF-16 without a byte-order mark",
+    );
+  });
+
   test("is refused in a legacy code page: its data would be stored with other characters", async () => {
     const legacy = Uint8Array.from(text, (char) => char.charCodeAt(0));
     const error = await read(legacy).catch((thrown) => thrown);

@@ -3,9 +3,10 @@ import { parseJson } from "../../../../../cli/lib/kit/text/json_lines.ts";
 import { subtreeFromJson, subtreeToJson } from "../../../../../cli/lib/subtrees/subtree_json.ts";
 import { openAcl } from "../../../../../mod.ts";
 import { Chance } from "../../../../kit/chance.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
 
 const fileWith = (znode: string) =>
-  `{"format": "zoon subtree", "version": 1, "path": "/a",\n"znode":\n${znode}\n}`;
+  Buffer.from(`{"format": "zoon subtree", "version": 1, "path": "/a",\n"znode":\n${znode}\n}`);
 
 test("names that objects have by themselves, and the kinds of znodes, come back from an export", () => {
   const nodes = ([["", "persistent"], ["/__proto__", "container"], ["/constructor", { ttlMs: 5 }], [
@@ -19,7 +20,7 @@ test("names that objects have by themselves, and the kinds of znodes, come back 
       hasDefaultAcl: true as const,
       kind,
     }));
-  expect(subtreeFromJson(subtreeToJson("/a", nodes))).toEqual({ path: "/a", znodes: nodes });
+  expect(subtreeFromJson(Buffer.from(subtreeToJson("/a", nodes)))).toEqual({ path: "/a", znodes: nodes });
 });
 
 test("an empty ACL, as ClickHouse Keeper reports it, is the open one", () => {
@@ -38,7 +39,7 @@ test.each([
     { relativePath: "", data: null, acl: openAcl, sequence: 50 },
     ...children,
   ]);
-  expect(subtreeFromJson(text).znodes[0].sequence).toBe(sequence);
+  expect(subtreeFromJson(Buffer.from(text)).znodes[0].sequence).toBe(sequence);
 });
 
 test.each([
@@ -54,14 +55,37 @@ test.each([
   ['{"acl": ["world:anyone:x"]}', "Unknown perm type: x (line 3)"],
   ['{"children": {"b/c": {}}}', 'a znode cannot have the name "b/c"'],
   ['{"children": {"b": {},\n"b": {}}}', 'line 4: the key "b" is given twice'],
-  ['{"data": "C:\\dir"}', "line 3: expected an escape"],
-  ['{"data": "x",\n}', 'line 4: expected a key in double quotes, found "}"'],
-  ['{"data": SECRET}', 'found "S"'],
+  ['{"data": "C:\\dir"}', "line 3: invalid escape character in column 10"],
+  ['{"data": "x",\n}', "line 4: property name expected in column 1"],
+  ['{"data": SECRET}', /line 3: invalid symbol in column 10$/],
+  ["{} // a comment", "line 3: invalid comment token"],
 ])("import refuses %j", (znode, message) => {
   expect(() => subtreeFromJson(fileWith(znode))).toThrow(message);
 });
 
-test("the scanner accepts what JSON.parse accepts, and gives a line for all else", () => {
+test("import refuses a file in Windows-1252, and reads UTF-16 with a byte-order mark", () => {
+  const [before, after] = fileWith('{"data": "5 €"}').toString().split("€");
+  expect(() => subtreeFromJson(Buffer.from(`${before}\x80${after}`, "latin1"))).toThrow("not valid UTF-8");
+  const [{ data }] = subtreeFromJson(Buffer.from(`\ufeff${before}€${after}`, "utf16le")).znodes;
+  expect(Buffer.from(data!).toString()).toBe("5 €");
+});
+
+const nest = (levels: number, leaf: string) =>
+  fileWith('{"children":{"a":'.repeat(levels) + leaf + "}}".repeat(levels));
+
+test("import reads 10,000 levels of znodes, and names that limit for more", () => {
+  expect(subtreeFromJson(nest(10_000, '{"acl": []}')).znodes).toHaveLength(10_001);
+  for (const levels of [10_001, 100_000]) {
+    expect(() => subtreeFromJson(nest(levels, "{}"))).toThrow("deeper than the limit of 10,000 levels");
+  }
+});
+
+slowTest.each([["{,}", "This is not JSON"], ['{"data": 1}', "it must be a string"]])(
+  "import finds the mistake %s in the deepest znode",
+  (leaf, message) => expect(() => subtreeFromJson(nest(10_000, leaf))).toThrow(message),
+);
+
+test("the parser accepts what JSON.parse accepts, and gives a line for all else", () => {
   const whole = '{"a": [1, -2.5e3, true, null], "b\\n\\u00e9": {"c": ""}}';
   for (let seed = 1; seed <= 3_000; seed++) {
     const chance = new Chance(seed);
@@ -72,9 +96,9 @@ test("the scanner accepts what JSON.parse accepts, and gives a line for all else
     try {
       expected = JSON.parse(text);
     } catch {
-      expect(() => parseJson(text), text).toThrow(expect.objectContaining({ line: expect.any(Number) }));
+      expect(() => parseJson(text, 10), text).toThrow(expect.objectContaining({ line: expect.any(Number) }));
       continue;
     }
-    expect(parseJson(text)).toEqual(expected);
+    expect(parseJson(text, 10)).toEqual(expected);
   }
 });
