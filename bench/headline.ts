@@ -8,30 +8,42 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { withSection } from "../test/kit/doc_section.ts";
 import { root } from "../packaging/repository.ts";
-import { tableText } from "./markdown.ts";
+import { numberText, tableText } from "./markdown.ts";
 
 export const readmeFile: string = join(root, "README.md");
 
+/** The unit of a figure, and the words for a figure of Zoon that is above or below Apache's. */
+const rate = { unit: "", above: "more", below: "fewer" };
+const size = { unit: " MB", above: "more", below: "less" };
+const time = { unit: " ms", above: "slower", below: "faster" };
+
 /**
- * Title in the README, row in docs/performance.md, Zoon's column there, and the unit of the figures. Apache's
+ * Title in the README, row in docs/performance.md, Zoon's column there, and the kind of the figures. Apache's
  * figure and the ratio are in the next two columns.
  */
 const headlines = [
-  ["reads per second, 48 pipelined clients", "get, 48 clients, pipelined", 1, ""],
-  ["writes per second, 48 pipelined clients", "set, 48 clients, pipelined", 1, ""],
-  ["writes per second, 48 clients", "set, 48 clients", 1, ""],
-  ["writes per second, 48 clients, slow disk", "set, 48 clients", 4, ""],
-  ["writes per second, 1 client", "set, 1 client", 1, ""],
-  ["memory of a server with a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, " MB"],
-  ["time to start three servers", "three servers: start to ready, ms", 1, " ms"],
+  ["reads per second, 48 pipelined clients", "get, 48 clients, pipelined", 1, rate],
+  ["writes per second, 48 pipelined clients", "set, 48 clients, pipelined", 1, rate],
+  ["writes per second, 48 clients", "set, 48 clients", 1, rate],
+  ["writes per second, 48 clients, slow disk", "set, 48 clients", 4, rate],
+  ["writes per second, 1 client", "set, 1 client", 1, rate],
+  ["memory of a server with a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, size],
+  ["time to start three servers", "three servers: start to ready, ms", 1, time],
   [
     "time without writes after `kill -9` of the leader",
     "leader killed to the next acknowledged write, median, ms",
     1,
-    " ms",
+    time,
   ],
-  ["time to run one `get` with `zoon shell` or `zkCli.sh`", "shell: one get, ms", 1, " ms"],
+  ["time to run one `get` with `zoon shell` or `zkCli.sh`", "shell: one get, ms", 1, time],
 ] as const;
+
+/** @param cell Zoon's figure divided by Apache's, such as "0.041× (0.025 to 0.057)". @returns "24× faster". */
+function describeRatio(cell: string, { above, below }: typeof rate): string {
+  if (cell.startsWith("tie")) return "tie";
+  const ratio = parseFloat(cell.replaceAll(",", ""));
+  return ratio >= 1 ? `${numberText(ratio)}× ${above}` : `${numberText(1 / ratio)}× ${below}`;
+}
 
 /**
  * @param performance The text of docs/performance.md. Its first run counts: that of `bench:apache`.
@@ -40,21 +52,22 @@ const headlines = [
  */
 export function formatHeadline(performance: string): string {
   const rows = performance.split("\n").map((line) => line.split("|").slice(1).map((cell) => cell.trim()));
-  const figures = headlines.map(([title, measure, column, unit]) => {
+  const figures = headlines.map(([title, measure, column, kind]) => {
     const row = rows.find(([name]) => name === measure);
     if (row === undefined) throw new Error(`docs/performance.md has no row "${measure}"`);
-    const [zoon, apache, ratioWithRange] = row.slice(column);
-    return [title, zoon + unit, apache + unit, ratioWithRange.replace(/ \(.*/, "")];
+    const [zoon, apache, ratio] = row.slice(column);
+    return [title, zoon + kind.unit, apache + kind.unit, describeRatio(ratio, kind)];
   });
   const run = /(\d+ cores \(.*\)), .*\n(Zoon \S+) on .*Apache ZooKeeper (\d+\.\d+)/.exec(performance);
   if (run === null) throw new Error("docs/performance.md does not name the machine and the versions");
   const [, machine, zoon, apache] = run;
   const cores = machine.replace(/\((R|TM)\)| Processor/g, "");
+  const hasTie = figures.some((row) => row.includes("tie"));
+  const tie = hasTie ? "\nA _tie_ means that neither was clearly ahead in every round." : "";
   return `<!-- deno-fmt-ignore -->
 ${tableText(["", "Zoon", `Apache ${apache}`, "ratio"], figures)}
 
-The _ratio_ is Zoon's figure divided by Apache's; it is the median of several rounds, so it can differ from the quotient of the figures shown.
-A _tie_ means that neither was clearly ahead in every round.
+Each ratio is the median of several rounds, so it can differ from the quotient of the figures shown.${tie}
 
 Measured with ${zoon} on ${cores}. For reads and writes per second, three servers and all clients share those cores.
 A _pipelined_ client keeps 32 requests in flight. The other clients wait for each reply. On the _slow disk_, each fsync takes 2 ms longer.

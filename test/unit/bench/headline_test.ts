@@ -25,16 +25,29 @@ test("the table has the figures and the ratios of the first run, without their r
   expect(formatHeadline(page).split("\n").filter((line) => line.startsWith("|"))).toEqual([
     "|  | Zoon | Apache 3.9 | ratio |",
     "| --- | ---: | ---: | ---: |",
-    "| reads per second, 48 pipelined clients | 370,000 | 37,000 | 11× |",
-    "| writes per second, 48 pipelined clients | 48,000 | 16,000 | 3.2× |",
-    "| writes per second, 48 clients | 16,000 | 7,500 | 2.3× |",
-    "| writes per second, 48 clients, slow disk | 9,500 | 7,000 | 1.5× |",
+    "| reads per second, 48 pipelined clients | 370,000 | 37,000 | 11× more |",
+    "| writes per second, 48 pipelined clients | 48,000 | 16,000 | 3.2× more |",
+    "| writes per second, 48 clients | 16,000 | 7,500 | 2.3× more |",
+    "| writes per second, 48 clients, slow disk | 9,500 | 7,000 | 1.5× more |",
     "| writes per second, 1 client | 1,200 | 1,200 | tie |",
-    "| memory of a server with a million znodes | 270 MB | 1,100 MB | 0.24× |",
-    "| time to start three servers | 280 ms | 2,200 ms | 0.14× |",
-    "| time without writes after `kill -9` of the leader | 37 ms | 680 ms | 0.050× |",
-    "| time to run one `get` with `zoon shell` or `zkCli.sh` | 52 ms | 630 ms | 0.080× |",
+    "| memory of a server with a million znodes | 270 MB | 1,100 MB | 4.2× less |",
+    "| time to start three servers | 280 ms | 2,200 ms | 7.1× faster |",
+    "| time without writes after `kill -9` of the leader | 37 ms | 680 ms | 20× faster |",
+    "| time to run one `get` with `zoon shell` or `zkCli.sh` | 52 ms | 630 ms | 13× faster |",
   ]);
+});
+
+test.each([
+  ["11× (7.7 to 13)", "0.50× (0.40 to 0.60)", "37,000 | 2.0× fewer |"],
+  ["0.24×", "1.2×", "1,100 MB | 1.2× more |"],
+  ["0.14× (0.12 to 0.15)", "1,200× (1,100 to 1,300)", "2,200 ms | 1,200× slower |"],
+])("a loss reads as one: %s becomes %s", (win, loss, cells) => {
+  expect(formatHeadline(page.replace(win, loss))).toContain(cells);
+});
+
+test("the caption explains a tie only if the table has one", () => {
+  expect(formatHeadline(page)).toContain("A _tie_ means");
+  expect(formatHeadline(page.replace("tie (0.92 to 1.1)", "1.2× (1.1 to 1.3)"))).not.toContain("_tie_");
 });
 
 test("the caption names the version and the machine of the first run", () => {
