@@ -50,7 +50,7 @@ async function take(browser: Browser, name: string): Promise<void> {
   console.log(name);
 }
 
-/** Runs the README's `zoon bench` command, and takes a picture of the report. */
+/** Runs the README's `zoon bench` command, and takes a picture of the report down to its first chart. */
 async function takeBench(browser: Browser, directory: string): Promise<void> {
   const [command, file] = /^zoon bench .*--html (\S+).*/m.exec(
     readFileSync(join(root, "README.md"), "utf8"),
@@ -64,7 +64,11 @@ async function takeBench(browser: Browser, directory: string): Promise<void> {
     `[...document.querySelectorAll(".remarks, .yellow, .red")].map((each) => each.innerText).join(" ").trim()`,
   );
   if (warnings !== "") throw new Error(`bench.png is unchanged, as the report has a warning: ${warnings}`);
-  const height = await browser.evaluate<number>("Math.ceil(document.documentElement.offsetHeight)");
+  // The table is beside the first chart. The margin is less than the gap to the next row of charts.
+  const height = await browser.evaluate<number>(
+    `Math.ceil(document.querySelector(".charts > figure").getBoundingClientRect().bottom) + 12`,
+  );
+  await browser.evaluate(`document.documentElement.style.overflow = "hidden"`);
   await browser.resize({ width: 1040, height });
   await take(browser, "bench.png");
 }
