@@ -30,7 +30,7 @@ export const monitoringKeys = {
   }),
   "admin.serverAddress": defineSetting(text, {
     defaultText: "all addresses",
-    about: "address on which the AdminServer listens",
+    about: "address on which the AdminServer listens; an empty value means 127.0.0.1",
   }),
   "admin.commandURL": defineSetting(text, { default: "/commands", about: "URL prefix for commands" }),
   "admin.forceHttps": defineSetting(defineSecurityKey(flag, false), {
@@ -57,7 +57,7 @@ export const monitoringKeys = {
   "metricsProvider.httpPort": defineSetting(port, { default: 7000, about: "port for Prometheus" }),
   "metricsProvider.httpHost": defineSetting(text, {
     defaultText: "all addresses",
-    about: "listen address for the Prometheus port",
+    about: "listen address for the Prometheus port; an empty value means 127.0.0.1",
   }),
   "metricsProvider.httpsPort": defineSetting(defineSecurityKey(port), {
     about: "TLS port for Prometheus",
