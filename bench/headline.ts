@@ -38,7 +38,7 @@ const headlines = [
   ["time to run one `get` with `zoon shell` or `zkCli.sh`", "shell: one get, ms", 1, time],
 ] as const;
 
-/** @param cell Zoon's figure divided by Apache's, such as "0.041× (0.025 to 0.057)". @returns "24× faster". */
+/** @param cell Zoon's figure divided by Apache's, such as "0.04× (0.03 to 0.05)". @returns "25× faster". */
 function describeRatio(cell: string, { above, below }: typeof rate): string {
   if (cell.startsWith("tie")) return "tie";
   const ratio = parseFloat(cell.replaceAll(",", ""));
