@@ -75,7 +75,8 @@ export async function writeLoginFiles(directory: string): Promise<LoginFiles> {
     kdc,
     passwordJaas: file(
       "password.conf",
-      `Server { ${digest} user_bob="bob secret" user_eve="eve secret"; };\n${user("Client", "bob secret")}`,
+      `Server { ${digest} user_bob="bob secret" user_eve="eve secret" user_zoë="5€"; };\n` +
+        user("Client", "bob secret"),
     ),
     kerberosJaas: file(
       "kerberos.conf",

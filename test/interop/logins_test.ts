@@ -143,6 +143,11 @@ describe.each([["Zoon", () => zoon], ["Apache", () => apache]])("Zoon's client a
     expect(ids.filter((id) => !id.startsWith("ip:")).sort()).toEqual([...idsOf[way as Way]]);
   });
 
+  test("a name that fits Latin-1 logs in with a password that does not", async () => {
+    await using zk = await connect(servers().passwords, { sasl: { username: "zoë", password: "5€" } });
+    expect((await zk.whoAmI()).map(({ scheme, user }) => `${scheme}:${user}`)).toContain("sasl:zoë");
+  });
+
   test("only its user or certificate can read a protected znode", async () => {
     await using owner = await connect(servers().passwords, { tls: identity, sasl: bob });
     await using eve = await connect(servers().passwords, {

@@ -162,9 +162,7 @@ export class DigestClient implements LoginExchange {
     const realm = fields.get("realm") ?? this.#realm.name;
     const uri = `${this.#realm.service}/${this.#realm.name}`;
     const login = { user: this.#user, realm, password: this.#password, nonce, cnonce: this.#cnonce, uri };
-    // Unlike Java, never mix the two encodings: Zoon's servers up to 0.9.0 refuse that.
-    const encode = isLatin1(this.#user + realm + this.#password) ? encodeLatin1OrUtf8 : encodeUtf8;
-    const { response, proof } = computeDigests(this.#hasher, login, encode);
+    const { response, proof } = computeDigests(this.#hasher, login, encodeLatin1OrUtf8);
     this.#proof = proof;
     return utf8.encode(
       `charset=utf-8,username="${escapeQuotes(this.#user)}",realm="${escapeQuotes(realm)}",` +
@@ -236,16 +234,12 @@ function escapeQuotes(text: string): string {
   return text.replace(/["\\]/g, "\\$&");
 }
 
-function isLatin1(text: string): boolean {
-  return !/[^\0-\xff]/.test(text);
-}
-
 function encodeUtf8(text: string): Uint8Array {
   return utf8.encode(text);
 }
 
 function encodeLatin1OrUtf8(text: string): Uint8Array {
-  return isLatin1(text) ? Uint8Array.from(text, (letter) => letter.charCodeAt(0)) : encodeUtf8(text);
+  return /[^\0-\xff]/.test(text) ? encodeUtf8(text) : Uint8Array.from(text, (letter) => letter.charCodeAt(0));
 }
 
 function generateNonce(random: Random): string {

@@ -73,12 +73,21 @@ test.each([
   },
 );
 
-test.each([["pässwörd", "latin1"], ["5€", "utf8"]] as const)(
-  "our client hashes zoë and %s as %s",
-  (password, encoding) => {
+test.each(
+  [
+    ["zoë", "pässwörd", "latin1", "latin1"],
+    ["zoë", "5€", "latin1", "utf8"],
+    ["иван", "pässwörd", "utf8", "latin1"],
+  ] as const,
+)(
+  "our client hashes %s and %s as Java does: as %s and %s",
+  (user, password, ofUser, ofPassword) => {
     const digest = mock(systemHasher.digest);
-    new DigestClient({ digest }, seededRandom(1), clientRealm, "zoë", password).answer(bytes("nonce=a"));
-    expect(Buffer.from(digest.mock.calls[0][1]).toString(encoding)).toBe(`zoë:zk-sasl-md5:${password}`);
+    new DigestClient({ digest }, seededRandom(1), clientRealm, user, password).answer(bytes("nonce=a"));
+    expect(Buffer.from(digest.mock.calls[0][1]))
+      .toEqual(
+        Buffer.concat([Buffer.from(`${user}:zk-sasl-md5:`, ofUser), Buffer.from(password, ofPassword)]),
+      );
   },
 );
 
