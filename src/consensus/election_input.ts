@@ -5,7 +5,7 @@
 import { timeouts } from "../base/timeouts.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification, PeerState } from "../protocol/notification.ts";
-import { epochMax, makeZxid, type Zxid } from "../protocol/zxid.ts";
+import { epochMax, type Zxid } from "../protocol/zxid.ts";
 import { type ServerId, votesInAny } from "../quorum/quorum.ts";
 import type { ElectionMembership } from "./election_host.ts";
 import { type HistoryUpTo, lacksCommitted, lacksDecision } from "./history.ts";
@@ -177,17 +177,14 @@ export function isOtherHistory(own: DataSummary, vote: Notification): boolean {
 }
 
 /**
- * @param vote The latest vote of a server. Earlier releases tell only the checksums of their epochs, and
- *   Apache's servers nothing.
+ * @param vote The latest vote of a server. Apache's servers tell no history.
  * @param zxid That of a vote for this server.
  */
 export function historyFromVote(vote: Notification | undefined, zxid?: Zxid): HistoryUpTo {
   if (vote?.data !== undefined) {
     return { history: vote.data.history, zxid: Math.max(vote.data.zxid, zxid ?? 0) };
   }
-  const history = (vote?.fingerprints ?? []).filter(({ epoch }) => epoch > 0 && epoch <= epochMax)
-    .map((entry) => ({ ...entry, follows: makeZxid(entry.epoch, 0) }));
-  return { history, zxid: zxid ?? Infinity };
+  return { history: [], zxid: zxid ?? Infinity };
 }
 
 /** False only if the text is a member list that does not include this server. */

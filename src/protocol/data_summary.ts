@@ -9,7 +9,7 @@
  *     int64  zxid, committed, hadAtLeast
  *     int32  count      of the entries that follow
  *     …
- *     int32  acceptedEpoch, which may be missing
+ *     int32  acceptedEpoch
  *
  * An entry:
  *
@@ -115,7 +115,7 @@ export function readDataSummary(reader: JuteReader): DataSummary | undefined {
     if (state === undefined || count < 0 || count > entriesMax) return undefined;
     const history = Array.from({ length: count }, () => readEntry(reader));
     const [isAcceptedKnown, isDeclaredNew] = [(flags & 1) !== 0, (flags & 2) !== 0];
-    const epochs = { currentEpoch, acceptedEpoch: reader.remaining < 4 ? currentEpoch : reader.int() };
+    const epochs = { currentEpoch, acceptedEpoch: reader.int() };
     return { state, ...epochs, zxid, committed, hadAtLeast, history, isAcceptedKnown, isDeclaredNew };
   } catch (error) {
     if (error instanceof JuteError) return undefined;

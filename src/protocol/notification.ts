@@ -16,9 +16,8 @@
  *
  *    int64   sender  what a server without usable data knows of it, see {@link SenderData};
  *                    -3 from all others
- *    int32   count   of the fingerprints that follow, see {@link EpochFingerprint}
- *    int32   epoch, int32 fingerprint: `count` times
- *    ...     the sender's data, see data_summary.ts. Earlier releases send and read only the fingerprints
+ *    int32   count   of unused entries that follow, of 8 bytes each. It is sent as 0; Zoon 0.10.5 sends some
+ *    ...     the sender's data, see data_summary.ts
  *
  * Old servers send less. Both forms count as version 0 (FastLeaderElection.Messenger):
  * - 28 bytes: no peerEpoch. It is the epoch of the zxid.
@@ -73,13 +72,6 @@ const unknownData = -1;
 const newServer = -2;
 const usableData = -3;
 
-/** A checksum of an epoch's first txn. It distinguishes this ensemble's data from another ensemble's. */
-export interface EpochFingerprint {
-  readonly epoch: number;
-  /** The checksum, as an unsigned 32-bit number. */
-  readonly fingerprint: number;
-}
-
 /** A server's vote and state. All numbers are int64 on the wire, and exact up to 2^53. */
 export interface Notification {
   readonly state: PeerState;
@@ -97,8 +89,6 @@ export interface Notification {
   readonly configText: string | null;
   /** The state of the sender's data. Sent only by a server that has no usable data. */
   readonly sender?: SenderData;
-  /** Fingerprints of the epochs in the sender's data, if it sends no data summary. */
-  readonly fingerprints?: readonly EpochFingerprint[];
   readonly data?: DataSummary;
 }
 
@@ -119,30 +109,21 @@ export function encodeNotification(notification: Notification): Uint8Array {
   if (notification.version > 1) {
     writer.string(notification.configText ?? "");
     const { sender, data } = notification;
-    const fingerprints = notification.fingerprints ??
-      data?.history.filter((entry): entry is typeof entry & EpochFingerprint => entry.fingerprint !== null) ??
-      [];
-    if (sender !== undefined || data !== undefined || fingerprints.length > 0) {
-      writeZoonFields(sender, fingerprints);
+    if (sender !== undefined || data !== undefined) {
+      writeLong(sender === undefined ? usableData : encodeSenderData(sender));
+      writer.int(0);
     }
     if (data !== undefined) writeDataSummary(writer, data);
   }
   return writer.view().slice();
 }
 
-function writeZoonFields(sender: SenderData | undefined, fingerprints: readonly EpochFingerprint[]): void {
-  writeLong(sender === undefined ? usableData : encodeSenderData(sender));
-  writer.int(fingerprints.length);
-  for (const { epoch, fingerprint } of fingerprints) {
-    writer.int(epoch);
-    writer.int(fingerprint | 0);
-  }
-}
-
-function readFingerprints(): EpochFingerprint[] {
-  const count = reader.remaining < 4 ? 0 : reader.int();
-  if (count < 0 || count * 8 > reader.remaining) return [];
-  return Array.from({ length: count }, () => ({ epoch: reader.int(), fingerprint: reader.int() >>> 0 }));
+/** Skips the unused entries, and reads the summary behind them. */
+function readSummaryAfterEntries(): DataSummary | undefined {
+  const count = reader.remaining < 4 ? -1 : reader.int();
+  if (count < 0 || count * 8 > reader.remaining) return undefined;
+  reader.skip(count * 8);
+  return readDataSummary(reader);
 }
 
 function encodeSenderData({ acknowledgedMax, isNew }: SenderData): number {
@@ -182,16 +163,8 @@ export function decodeNotification(bytes: Uint8Array, start = 0, end = bytes.len
   const configText = utf8Text.decode(bytes.subarray(reader.position, reader.position + configLength));
   reader.reset(bytes, reader.position + configLength, end);
   const sender = reader.remaining < 8 ? undefined : decodeSenderData(reader.longNumber());
-  const fingerprints = readFingerprints();
-  const data = readDataSummary(reader);
-  return {
-    ...old,
-    peerEpoch,
-    version,
-    configText,
-    ...(sender && { sender }),
-    ...(data ? { data } : fingerprints.length > 0 && { fingerprints }),
-  };
+  const data = readSummaryAfterEntries();
+  return { ...old, peerEpoch, version, configText, ...(sender && { sender }), ...(data && { data }) };
 }
 
 /**

@@ -369,7 +369,7 @@ export interface LeaderInfo {
   readonly fieldBytesMax: number;
   /** Bits of `LeaderFeature`. */
   readonly features: number;
-  /** Leaders before release 0.2 do not send this field. */
+  /** A main process sends none to its workers. */
   readonly data?: DataSummary;
 }
 
@@ -383,11 +383,10 @@ export function encodeLeaderInfo({ fieldBytesMax, features, data }: LeaderInfo):
 
 /** @returns Null for an Apache server. */
 export function decodeLeaderInfo(packet: QuorumPacket): LeaderInfo | null {
-  const { dataLength } = packet;
-  if (dataLength < 8) return null;
+  if (packet.dataLength < 12) return null;
   const data = packet.data();
   data.skip(4);
-  const info = { fieldBytesMax: data.int(), features: dataLength >= 12 ? data.int() : 0 };
+  const info = { fieldBytesMax: data.int(), features: data.int() };
   const summary = readDataSummary(data);
   return summary === undefined ? info : { ...info, data: summary };
 }

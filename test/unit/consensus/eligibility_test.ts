@@ -46,11 +46,6 @@ const unsure = dataOf("1a6", { committed: zxidOf("1.3") });
 const coversAll = dataOf("1a5 1001r0:restore:1.2");
 const coversLess = dataOf("1a3 1001r0:restore:1.2");
 const alone = leading(2, dataOf("1a5 1001r0:restore:1.5 1002s1"), { configText: "server.2=b" });
-const earlierRelease = (letter: string) =>
-  leading(2, dataOf("1a9"), {
-    data: undefined,
-    fingerprints: [{ epoch: 1, fingerprint: letter.charCodeAt(0) }],
-  });
 const twoMinutesLater = { nowMs: 120_000 };
 const aDayLater = { nowMs: 86_400_000 };
 const sick = { ineligibleReason: "sick" } as const;
@@ -75,7 +70,6 @@ const table: Row[] = [
   ["a later epoch that lacks a committed txn", whole, beside(setBack, whole), "candidate; refuses 2; election"],
   ["a leader that lacks one", whole, [leading(2, setBack)], "candidate; refuses 2; election"],
   ["Apache's vote for such data", whole, [looking(2, setBack, { data: undefined }), looking(3, whole)], "candidate; refuses 2; election"],
-  ["an earlier release with the same history", whole, [earlierRelease("a")], "candidate; missing servers: start 3"],
   ["an empty server between two histories", empty, beside(whole, other), "lacks data; refuses 2,3; other history: move away 2"],
   ["two histories, of which one has a majority", other, beside(whole, whole), "candidate; other history: move away 1"],
   ["a damaged server, and a leader without what it cannot read", damaged("1a3", "1a5"), [leading(2, dataOf("1a3 2b1"))], "lacks data; refuses 2; other history: initialize 1"],
@@ -144,7 +138,6 @@ const table: Row[] = [
 
   // Rule 6.
   ["another history leads", whole, [leading(2, other)], "diverged; refuses 2; other history: move away 1"],
-  ["an earlier release leads one", whole, [earlierRelease("x")], "diverged; refuses 2; other history: move away 1"],
   ["it has led, and looks now", whole, [leading(2, other), looking(2, other)], "diverged; refuses 2; other history: move away 1", twoMinutesLater],
   ["it has led, and has just gone", whole, [leading(2, other), { down: 2 }], "diverged; missing servers: start 2,3, else recover quorum 1"],
   ["the same two minutes later", whole, [leading(2, other), { down: 2 }], "candidate; missing servers: start 2,3, else recover quorum 1", twoMinutesLater],

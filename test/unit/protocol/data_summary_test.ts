@@ -33,17 +33,10 @@ test("a summary travels with a vote", () => {
   }
 });
 
-test("a summary without its last field has accepted its current epoch", () => {
-  const bytes = encodeNotification({ ...vote, data: { ...data, acceptedEpoch: 3000 } });
-  expect(decodeNotification(bytes)?.data?.acceptedEpoch).toBe(3000);
-  expect(decodeNotification(bytes, 0, bytes.length - 4)?.data?.acceptedEpoch).toBe(data.currentEpoch);
-});
-
-test("a summary that is cut short leaves the vote, and the fingerprints that earlier releases read", () => {
+test("a summary that is cut short leaves the vote", () => {
   const bytes = encodeNotification({ ...vote, data });
-  const fingerprints = whole.history.map(({ epoch, fingerprint }) => ({ epoch, fingerprint: fingerprint! }));
-  for (let end = encodeNotification({ ...vote, fingerprints }).length; end < bytes.length - 4; end++) {
-    expect(decodeNotification(bytes, 0, end)).toEqual({ ...vote, fingerprints });
+  for (let end = encodeNotification(vote).length; end < bytes.length; end++) {
+    expect(decodeNotification(bytes, 0, end)).toEqual(vote);
   }
 });
 
