@@ -104,7 +104,7 @@ export class ElectionDriver {
     return this.#received.newestAcceptedEpoch;
   }
 
-  /** True if the last vote of `server` shows that it runs Zoon 0.2 or later. */
+  /** True if the last vote of `server` shows that it runs Zoon. */
   runsZoon(server: ServerId): boolean {
     return this.#received.heard.get(server)?.vote.data !== undefined;
   }

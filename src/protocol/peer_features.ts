@@ -1,38 +1,38 @@
 /**
- * The feature bits by which servers announce Zoon's extensions of the quorum protocol, each with its first
- * release. Apache's servers send none. docs/internals/wire.md says what happens without each.
+ * The feature bits by which servers announce Zoon's extensions of the quorum protocol. Apache's servers
+ * send none. docs/internals/wire.md says what happens without each.
  */
 
 /** Feature bits that a learner sends in FOLLOWERINFO and OBSERVERINFO. */
 export const LearnerFeature = {
-  /** Since 0.2: the learner understands BACKLOG. */
+  /** The learner understands BACKLOG. */
   backlog: 1,
-  /** Since 0.2: the learner is holding clients, and a snapshot would disconnect them. */
+  /** The learner is holding clients, and a snapshot would disconnect them. */
   holdsClients: 2,
-  /** Since 0.2: the learner understands HEARTBEAT, and leaves a leader after its heartbeat timeout. */
+  /** The learner understands HEARTBEAT, and leaves a leader after its heartbeat timeout. */
   heartbeats: 4,
-  /** Since 0.2: the learner understands HANDOVER. */
+  /** The learner understands HANDOVER. */
   handOver: 8,
-  /** Since 0.2: the learner's own `preferredLeaders` setting lists the learner. */
+  /** The learner's own `preferredLeaders` setting lists the learner. */
   isPreferred: 16,
-  /** Since 0.3: the learner accepts HEARTBEAT before UPTODATE. */
+  /** The learner accepts HEARTBEAT before UPTODATE. */
   earlyHeartbeats: 32,
-  /** Since 0.4: the learner accepts the answer to REVALIDATE before the move mark is committed. */
+  /** The learner accepts the answer to REVALIDATE before the move mark is committed. */
   earlyMoves: 64,
 } as const;
 
 /** Feature bits that a leader sends in LEADERINFO. */
 export const LeaderFeature = {
-  /** Since 0.1: the leader accepts ClickHouse Keeper's writes (keeper_requests.ts) from its learners. */
+  /** The leader accepts ClickHouse Keeper's writes (keeper_requests.ts) from its learners. */
   keeperWrites: 1,
   /**
-   * Since 0.2: the leader supports HANDOVER and logs session moves (session_move.ts), so its learners can
+   * The leader supports HANDOVER and logs session moves (session_move.ts), so its learners can
    * hold client connections through a leader change.
    */
   handOver: 2,
-  /** Since 0.3: the leader understands RENEW and SICK. */
+  /** The leader understands RENEW and SICK. Without this bit, a learner of 0.10.5 renews leases unasked. */
   leases: 4,
-  /** Since 0.10, and only from a main process to its workers: the server's leader runs Apache 3.4. */
+  /** Only from a main process to its workers: the server's leader runs Apache 3.4. */
   followsApache34: 8,
 } as const;
 

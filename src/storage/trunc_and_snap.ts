@@ -51,7 +51,7 @@ import type { Snapshotter } from "./snapshots/snapshotter.ts";
 
 /** What a leader has reported about its data. */
 export interface LeaderData {
-  /** The leader's history. Apache's servers and earlier releases send none. */
+  /** The leader's history. Apache's servers send none. */
   readonly data: HistoryUpTo | undefined;
   /**
    * True if an operator's decision lets the leader's data replace all local data: a restore, a repair,

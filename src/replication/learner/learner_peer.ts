@@ -181,7 +181,7 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
    */
   get hold(): HoldOrReason {
     if (leaderHasFeature(this.#link?.leaderInfo, "handOver")) return { heardMs: this.#heardMs };
-    return { reason: "the last leader was Apache's, or a release of Zoon before 0.2" };
+    return { reason: "the last leader was Apache's" };
   }
 
   /** Number of unanswered client syncs, for `mntr`. */
@@ -403,7 +403,7 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     const { tickMs, initLimitTicks, syncLimitTicks, joinTimeoutMs = Infinity } = this.#options;
     const limitMs = tickMs * (this.#protocol.isSynced ? syncLimitTicks : initLimitTicks);
     if (this.isUpToDate) return Math.min(limitMs, this.#heartbeatTimeoutMs || Infinity);
-    // Only leaders from release 0.3 on send a heartbeat before LEADERINFO.
+    // Apache's leaders send no heartbeat before LEADERINFO.
     const isFirstPacketDue = this.#link !== null && this.epoch === 0 && this.#heartbeatTimeoutMs === null;
     const heartbeatTimeoutMs = isFirstPacketDue ? 0 : this.#heartbeatTimeoutMs || Infinity;
     return Math.min(limitMs, Math.max(heartbeatTimeoutMs, joinTimeoutMs));

@@ -1,5 +1,4 @@
 import { JuteWriter } from "../../jute/writer.ts";
-import { leaderHasFeature } from "../../protocol/peer_features.ts";
 import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { noSession, type SessionId } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -46,11 +45,8 @@ export class LearnerSessions {
 
   /** See `Role.renew`. */
   renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
-    const { leaderInfo } = this.#link;
-    // Zoon before 0.3 cannot be asked: it would mistake the PING below for the answer to its own PING.
-    if (leaderInfo !== null && !leaderHasFeature(leaderInfo, "leases")) return done(new Set());
     this.#renewals.push(done);
-    if (leaderInfo !== null) return this.#send(PacketType.renew, -1, sessions);
+    if (this.#link.leaderInfo !== null) return this.#send(PacketType.renew, -1, sessions);
     // Apache's leader accepts a PING at any time, and answers a REVALIDATE without waiting for a disk.
     this.#send(PacketType.ping, -1, sessions);
     this.#send(PacketType.revalidate, -1, [{ id: noSession, timeoutMs: 0 }]);

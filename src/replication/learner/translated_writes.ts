@@ -38,8 +38,8 @@ interface Waiting {
 }
 
 /**
- * Writes of ClickHouse Keeper at a learner whose leader does not know them: Apache's servers and older
- * releases of Zoon. They would never answer an unknown request. So such a write is translated:
+ * Writes of ClickHouse Keeper at a learner whose leader does not know them. Apache's leader would never
+ * answer an unknown request. So such a write is translated:
  *
  * 1. `sync`: the tree here shows all that was committed when the write came.
  * 2. {@link PlainMulti} finds out what there is to do. If there is nothing, or the write fails, the client is

@@ -320,7 +320,7 @@ export class Lifecycle {
     if (to !== undefined) return this.#beginHandOver(to, reason);
     const who = asked === null ? "no follower can" : `server ${asked} cannot`;
     return refuse(
-      `${who} take over now. A successor must be up to date and not lagging, and a quorum must run Zoon 0.2 or later`,
+      `${who} take over now. A successor must be up to date and not lagging, and a quorum must run Zoon`,
     );
   }
 

@@ -93,10 +93,10 @@ export function findOpenAddress(
   timeoutMs: number,
 ): Promise<string | null> {
   const dials = addresses.map(({ host, port }) =>
-    network.dial(host, port, timeoutMs, () => ignoringEvents).then((socket) => socket.end(), (error) => {
-      // Zoon 0.2 resets the connection at once, so a reset also means that the port is open.
-      if (!String(error).includes("ECONNRESET")) throw error;
-    }).then(() => formatHostAndPort(host, port))
+    network.dial(host, port, timeoutMs, () => ignoringEvents).then((socket) => {
+      socket.end();
+      return formatHostAndPort(host, port);
+    })
   );
   return Promise.any(dials).catch(() => null);
 }

@@ -1,8 +1,7 @@
 /** How a follower gets its leader's state, and what it does if it cannot. */
 import { describe, expect, test } from "bun:test";
 import { JuteWriter } from "../../../src/jute/writer.ts";
-import { LeaderFeature } from "../../../src/protocol/peer_features.ts";
-import { encodeLeaderInfo, PacketType, writePacket } from "../../../src/protocol/quorum_packet.ts";
+import { PacketType, writePacket } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { LearnerPeer } from "../../../src/replication/learner/learner_peer.ts";
 import { dirs } from "../../kit/log_files.ts";
@@ -67,14 +66,10 @@ describe("a follower", () => {
     const peer = follower.peer as LearnerPeer;
     expect(peer.hold).toEqual({ heardMs: group.clock.nowMs });
     const out = new JuteWriter();
-    writePacket(
-      out,
-      PacketType.leaderInfo,
-      0,
-      encodeLeaderInfo({ fieldBytesMax: 9, features: LeaderFeature.keeperWrites }),
-    );
+    // Apache's LEADERINFO has only the protocol version.
+    writePacket(out, PacketType.leaderInfo, 0, Uint8Array.of(0, 1, 0, 0));
     peer.onPacket(packetsIn(out.view())[0]);
-    expect(peer.hold).toEqual({ reason: "the last leader was Apache's, or a release of Zoon before 0.2" });
+    expect(peer.hold).toEqual({ reason: "the last leader was Apache's" });
   });
 
   test("with txns that were never committed cuts them off, on its disk, too (TRUNC)", async () => {
