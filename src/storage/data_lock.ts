@@ -57,9 +57,8 @@ export const systemLine = "locked by the system";
  * 2. the place: device, inode, host and boot
  * 3. {@link systemLine}
  *
- * Earlier releases, and servers on a file system without locks, have only the file, without the third line.
- * Such a file holds while its process runs, and only in its place: not after `kill -9`, and not in a copy of
- * the directory.
+ * A server on a file system without locks has only the file, without the third line. Such a file holds while
+ * its process runs, and only in its place: not after `kill -9`, and not in a copy of the directory.
  *
  * Neither protects from a server on another machine.
  *
@@ -80,10 +79,7 @@ export function lockDataDir(
   const lock = typeof system === "string" ? undefined : system;
   const text = [holder.identity, place, ...(lock === undefined ? [] : [systemLine])].join("\n");
   try {
-    // Zoon's first release did not write the line that identifies the directory and host.
-    const [identity, heldPlace = place, third] = (readText(disk, path) ?? "").split("\n").map((line) =>
-      line.trim()
-    );
+    const [identity, heldPlace, third] = (readText(disk, path) ?? "").split("\n");
     const isHere = identity !== "" && heldPlace === place;
     const fileDecides = lock === undefined || third !== systemLine;
     if (

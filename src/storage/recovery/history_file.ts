@@ -16,8 +16,7 @@
  *     EPOCH none 0 gap                       the entries before this epoch were lost
  *     CHECKSUM                               CRC-32 of the lines before it
  *
- * - `0 0 2`: the format has version 2. The zeros make the header look like an entry for epoch 0 to a release
- *   that knows only version 1.
+ * - `0 0 2`: the format has version 2. No epoch is 0, so the header differs from an entry.
  * - COMMITTED: the newest txn that the server knows was committed.
  * - STATE: "running" or "stopped". After a clean stop an operator may have replaced the data and left this
  *   file behind. So if the other files show such a replacement, a "stopped" file is no evidence of lost txns.
@@ -30,8 +29,7 @@
  * - FROM: the newest txn of the data that the command used, such as the backup.
  * - BEGINS: the zxid of the new data.
  *
- * Zxids are hexadecimal. Version 1 has only `EPOCH PRINT` and the checksum. Releases that know only version 1
- * ignore the other words.
+ * Zxids are hexadecimal. Version 1 has only `EPOCH PRINT` and the checksum.
  */
 import { crc32 } from "../../base/crc32.ts";
 import type { DiskReader } from "../../base/disk.ts";

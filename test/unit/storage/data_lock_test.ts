@@ -80,12 +80,6 @@ describe("a data directory", () => {
     }
   });
 
-  test("is held by an earlier version's lock, which names no place", () => {
-    const disk = dataDisk();
-    disk.put(lockPath, new TextEncoder().encode("10 a"));
-    expect(() => lockDataDir(disk, "/data", machine("10 a").as("20 b"))).toThrow("process 10");
-  });
-
   test("is free for the process that holds it already, as when a server is started again within it", () => {
     const disk = dataDisk();
     const { as } = machine("10 a");
@@ -124,9 +118,9 @@ describe("a data directory", () => {
     expect(heldBy(disk)).toBe("20");
   });
 
-  test("is held by an earlier release on a system without a boot id", () => {
+  test("is held by a server that could not take the system's lock", () => {
     const disk = dataDisk();
-    disk.put(lockPath, new TextEncoder().encode("10\n1:2 host "));
+    disk.put(lockPath, new TextEncoder().encode("10\n1:2 host"));
     let isReleased = false;
     const holder = {
       ...machine("10").as("20", "1:2 host"),

@@ -52,14 +52,13 @@ test("a file of version 1 gives its fingerprints, and leaves the ends of the epo
   });
 });
 
-test("a reader of version 1 finds its checksum and its fingerprints, and the length does not depend on the checksum", () => {
+test("the file ends with its checksum, and its length does not depend on that checksum", () => {
   const disk = diskWith("");
   const lengths = new Set<number>();
   for (let counter = 16; counter < 60; counter++) {
     runNow(disk, overwriteHistory("/v2", { ...stored, committed: zxidOf(`1002.${counter}`) }));
     const lines = new TextDecoder().decode(disk.bytesOf(path)).split("\n");
     expect(lines.pop()).toBe(String(crc32(lines.join("\n"))));
-    expect([lines[0], lines[2]].map((line) => line.split(" ", 2).map(Number))).toEqual([[0, 0], [2, 97]]);
     lengths.add(disk.bytesOf(path).length);
   }
   expect(lengths.size).toBe(1);
