@@ -55,7 +55,7 @@ export function defineServerCommand() {
     )
     .option("--json", "print the ready line as one JSON object")
     .option("--exit-with-parent", "stop when the parent process ends")
-    .addOption(new Option("--cut-by-stdin, --faults-by-stdin").hideHelp())
+    .addOption(new Option("--faults-by-stdin").hideHelp())
     // Has no effect. zkServer.sh passes it, for watchdogs that search the list of processes.
     .addOption(new Option("--main-class <name>").hideHelp())
     .addHelpText("after", more)

@@ -19,7 +19,7 @@ import { failure } from "../kit/errors.ts";
 import { launcherSocketName } from "../kit/launcher_socket.ts";
 import { launcherPidName, layoutName } from "../kit/running_ensemble.ts";
 import { type Layout, layoutSchema, type NodePlan } from "./layout.ts";
-import { newNodeConfig, type Setting, withNewDefaults, withPorts, withSettings } from "./node_config.ts";
+import { newNodeConfig, type Setting, withPorts, withSettings } from "./node_config.ts";
 import { writeAtomically } from "../kit/files/replace_file.ts";
 
 /** Files that a killed launcher leaves behind. A directory with nothing else counts as empty. */
@@ -172,7 +172,7 @@ interface Edits {
 }
 
 function applyConfigEdits(text: string, { before, layout, home, data, settings }: Edits): string {
-  const moved = withSettings(withPorts(withNewDefaults(text), before, layout), [
+  const moved = withSettings(withPorts(text, before, layout), [
     ["dataDir", data],
     ...settings,
   ]);

@@ -19,12 +19,6 @@ export function isOwnKey(key: string): boolean {
 }
 
 /**
- * Removes empty containers and expired TTL znodes every second, not every minute, so that a test need not
- * wait.
- */
-const containerCheck: Setting = ["znode.container.checkIntervalMs", "1000"];
-
-/**
  * Short timeouts, as all nodes are on one machine. Session timeouts may still be as long as in real
  * ensembles.
  */
@@ -39,7 +33,8 @@ const localSettings: readonly Setting[] = [
   ["4lw.commands.whitelist", "*"],
   ["reconfigEnabled", "true"],
   ["extendedTypesEnabled", "true"],
-  containerCheck,
+  // Removes empty containers and expired TTL znodes every second, not every minute, so that no test waits.
+  ["znode.container.checkIntervalMs", "1000"],
 ];
 
 /**
@@ -63,11 +58,6 @@ export function newNodeConfig(
   for (const [key, value] of chosen) text += `${key}=${escapeValue(value)}\n`;
   for (const each of layout.nodes) text += `server.${each.id}=${formatServerLine(each)}\n`;
   return text;
-}
-
-/** Adds to a node's zoo.cfg the default settings that earlier releases did not write. */
-export function withNewDefaults(text: string): string {
-  return text.includes(containerCheck[0]) ? text : withSettings(text, [containerCheck]);
 }
 
 function formatServerLine({ role, clientPort, quorumPort, electionPort }: NodePlan): string {
