@@ -47,7 +47,7 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   }
   const client = await openSessionFromFlags(flags);
   try {
-    await restorePath(client, tree, { servers, path, to, isNewestFirst: true }, {
+    await restorePath(client, tree, { servers, path, to }, {
       existing: flags.missing ? "keep" : "replace",
       deleteOthers: flags.delete === true,
     }, flags);

@@ -22,8 +22,6 @@ export interface RestoredPath {
   readonly path: string;
   /** The path to restore to; undefined to use the original path. */
   readonly to: string | undefined;
-  /** The order of siblings. It shows in the output and in the plan's id, so each command keeps its own. */
-  readonly isNewestFirst?: boolean;
 }
 
 /** The flags that `zoon restore` and `zoon undelete` share. */
@@ -43,13 +41,13 @@ export interface PlanFlags {
 export async function restorePath(
   client: ZooKeeper,
   tree: DataTree,
-  { servers, path, to, isNewestFirst }: RestoredPath,
+  { servers, path, to }: RestoredPath,
   rules: Pick<RestoreOptions, "existing" | "deleteOthers">,
   flags: PlanFlags,
 ): Promise<void> {
   const parents = to === undefined ? await findMissingParents(client, path) : [];
   const first = parents[0] ?? to ?? path;
-  const subtree = listZnodes(tree, withChroot(client.chroot, path), isNewestFirst);
+  const subtree = listZnodes(tree, withChroot(client.chroot, path));
   const znodes = withParents(tree, client.chroot, parents, subtree, (to ?? path).slice(first.length));
   const { dryRun = false, json } = flags;
   const output = new LineOutput();

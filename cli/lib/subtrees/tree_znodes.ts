@@ -7,23 +7,21 @@ const ownerRules: OwnerRules = { extendedTypes: true, emulate353Ttl: false };
 
 /**
  * @param path A znode of the tree.
- * @param isNewestFirst The order of siblings (default: oldest first).
- * @returns It and all below it, parents before their children. Ephemerals are left out.
+ * @returns It and all below it, parents before their children, siblings oldest first. Ephemerals are
+ *   left out.
  */
-export function* listZnodes(tree: DataTree, path: string, isNewestFirst = false): Generator<ZnodeContent> {
+export function* listZnodes(tree: DataTree, path: string): Generator<ZnodeContent> {
   const { store } = tree;
   const top = store.findPath(path);
   const waiting = top === noZnode ? [] : [top];
   const prefix = path === "/" ? 0 : path.length;
   for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
     const znode = readZnodeContent(tree, ref, ref === top ? "" : store.pathOf(ref).slice(prefix));
-    const children: ZnodeRef[] = [];
     let lasting = 0;
     for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
-      children.push(child);
+      waiting.push(child);
       if (classifyOwner(store.ownerOf(child), ownerRules) !== "ephemeral") lasting++;
     }
-    for (const child of isNewestFirst ? children.reverse() : children) waiting.push(child);
     if (znode !== null) yield znode.sequence === lasting ? { ...znode, sequence: undefined } : znode;
   }
 }

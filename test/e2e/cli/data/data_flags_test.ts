@@ -77,7 +77,7 @@ describe("restore", () => {
       `for n in "" /m /z /b; do zoon shell create /o$$$n; done > out; zoon backup save $DATA b > out; ` +
       "zoon restore b --path /o$$ --to /copy --dry-run",
       0,
-      "…/copy/b | to create  /copy/z | to create  /copy/m | …",
+      "…/copy/m | to create  /copy/z | to create  /copy/b | …",
     ],
     [`${restore} --path /a --plan 0123456789ab`, 1, "…0123456789ab…"],
   ]);
