@@ -82,14 +82,3 @@ async function checkAliases({ ensemble }: ServerConfig, add: AddFinding): Promis
     );
   });
 }
-
-/** @returns A warning if users get other names than from an earlier Zoon, which ACLs may not match. */
-export function listNameChanges({ auth }: ServerConfig): string[] {
-  const kerberos = auth.sasl?.kerberos;
-  if (kerberos === undefined || kerberos.principal.includes("@")) return [];
-  if (!kerberos.removesHost && !kerberos.removesRealm) return [];
-  return [
-    "The server's principal has no realm, so Zoon up to 0.9.2 did not shorten the names of users. Now ada@REALM is ada, " +
-    "as in Apache. Before you replace such a release, add the short names to ACLs that have the long ones",
-  ];
-}

@@ -8,7 +8,7 @@ import { checkHealth } from "../../lib/checks/server_checks.ts";
 import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
 import type { ServerReport } from "../../lib/servers/server_report.ts";
 import { isBefore, listChangesFromApache, tested } from "./apache_releases.ts";
-import { checkRunningTreeFitsLimit, describeNewTreeLimit } from "./tree_fit.ts";
+import { describeNewTreeLimit } from "./tree_fit.ts";
 
 /** The result of the check: whether the upgrade can start, and in which order. */
 export interface UpgradePlan {
@@ -63,7 +63,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
       advice: "upgrade the Apache servers to a tested version first",
     });
   }
-  obstacles.push(...checkFollowersSynced(servers), ...servers.flatMap(checkRunningTreeFitsLimit));
+  obstacles.push(...checkFollowersSynced(servers));
   const order = servers.flatMap(({ server, report }) =>
     report === undefined || isThisBuild(report) ? [] : [{
       server,

@@ -26,7 +26,7 @@ import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import { adviseOnEmptySnapshot } from "../../lib/server_files/server_storage.ts";
 import { whitelistChange } from "./apache_releases.ts";
 import { judgeCharset } from "./charset.ts";
-import { checkLogins, listNameChanges } from "./logins.ts";
+import { checkLogins } from "./logins.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
 import { checkStartScript } from "./start_script.ts";
 import { checkTlsFiles } from "./tls_files.ts";
@@ -201,7 +201,7 @@ function hasZoonRun(config: ServerConfig): boolean {
 }
 
 function listChangesOfRelease(config: ServerConfig): string[] {
-  if (hasZoonRun(config)) return listNameChanges(config);
+  if (hasZoonRun(config)) return [];
   const hasWhitelist = Object.keys(config.settings).some((key) => key.endsWith("4lw.commands.whitelist"));
   return config.configFile === undefined || hasWhitelist ? [] : [whitelistChange];
 }

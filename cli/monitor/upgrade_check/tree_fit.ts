@@ -4,7 +4,6 @@ import { znodeOverheadBytes } from "../../../src/tree/tree_bytes.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
 import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
-import { parseTreeSize } from "../../lib/servers/server_report.ts";
 
 const mebibyte = 2 ** 20;
 const stepMib = 256;
@@ -30,17 +29,6 @@ export function checkTreeFitsLimit(where: string, treeBytes: number, memoryBytes
     advice: `delete znodes, or restart each server with ${requiredMib} MiB or more, ` +
       "or with maxTreeBytes in zoo.cfg",
   }];
-}
-
-/** Zoon 0.3 does not report its memory, so derive it from the default limit: 95 % of (memory - 150 MiB). */
-export function checkRunningTreeFitsLimit({ server, report, figures }: ServerEvidence): Finding[] {
-  const size = figures && parseTreeSize(figures);
-  if (size === undefined || size.bytesMax === 0 || !report?.version.includes("-zoon-0.3.")) return [];
-  const memoryBytes = Math.min(size.bytesMax / 0.95 + 150 * mebibyte, 4 * size.bytesMax);
-  // A configured limit is usually a round number. The default derives from memory, which is in whole KiB.
-  const isRound = size.bytesMax % 1024 === 0 || size.bytesMax % 1000 === 0;
-  const isConfigured = isRound && (size.bytesMax / 0.95 + 2) % 1024 > 4;
-  return isConfigured ? [] : checkTreeFitsLimit(server, size.bytes, memoryBytes);
 }
 
 /** @returns A note about a large tree on servers that report neither a limit nor their memory. */

@@ -13,9 +13,7 @@ import { expect, test } from "bun:test";
 import type { ServerEvidence } from "../../../../cli/lib/servers/server_evidence.ts";
 import { changesFromApache } from "../../../../cli/monitor/upgrade_check/apache_releases.ts";
 import { planUpgrade } from "../../../../cli/monitor/upgrade_check/plan.ts";
-import { listNameChanges } from "../../../../cli/monitor/upgrade_check/logins.ts";
 import { configureStores, makeAuthority, makeServerCertificate } from "../../../kit/certificate_chains.ts";
-import { load } from "../../../kit/load_config.ts";
 import { runProcessSync } from "../../../kit/process.ts";
 import { startServer } from "../../../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
@@ -121,19 +119,6 @@ test("an unknown key that guards access is an obstacle, and doctor warns of it",
   const doctor = startZoon(["doctor", "--json", zooCfg]);
   await doctor.ended;
   expect(doctor.out).toMatch(told);
-});
-
-test("the short user names of a principal without a realm are named as a change", () => {
-  const listFor = (principal: string, keys: string) =>
-    listNameChanges(
-      load({
-        cfg: `dataDir=/data\nclientPort=2181\njava.security.auth.login.config=/jaas\n${keys}`,
-        files: { "/jaas": `Server { Krb5LoginModule required principal="${principal}"; };` },
-      }).config,
-    );
-  const removes = "kerberos.removeRealmFromPrincipal=true\n";
-  expect(listFor("zookeeper/a", removes)).toEqual([expect.stringContaining("add the short names to ACLs")]);
-  expect([listFor("zookeeper/a@EX.ORG", removes), listFor("zookeeper/a", "")]).toEqual([[], []]);
 });
 
 test("the files of a member do not show that its ensemble has Apache servers", async () => {

@@ -31,14 +31,6 @@ function planWith(version: string, figures: Record<string, number>) {
   }]);
 }
 
-test("a tree above the new default of maxTreeBytes is an obstacle, unless zoo.cfg has a value", () => {
-  const seen = (tree_bytes: number, max_tree_bytes: number) =>
-    planWith("3.9.5-zoon-0.3.0", { tree_bytes, max_tree_bytes }).obstacles.map(({ seen }) => seen);
-  const oldDefault = Math.floor(0.95 * (512 - 150) * 2 ** 20);
-  expect(seen(250e6, oldDefault)).toEqual([expect.stringContaining("With 512 MiB of memory")]);
-  expect([seen(100e6, oldDefault), seen(250e6, 300 * 2 ** 20), seen(250e6, 0)]).toEqual([[], [], []]);
-});
-
 test("for Apache's servers the plan names the memory that their tree needs", () => {
   const { changes } = planWith("3.9.5", { znode_count: 1e6, approximate_data_size: 200e6 });
   expect(changes.at(-1)).toContain("needs 768 MiB");
