@@ -1,7 +1,4 @@
-/**
- * The parts of log lines that `zoon doctor --log` searches for. It also reads the logs of earlier releases.
- * So if one of these texts changes, the old one must stay in `cli/lib/checks/log_checks.ts`.
- */
+/** The parts of log lines that `zoon doctor --log` searches for. */
 export const logTexts = {
   foreignProtocol: (protocol: string) => `it speaks ${protocol}, and this port is`,
   slowFsync: "Slow fsync of the txn log",

@@ -36,9 +36,8 @@ function findFrequentRejoins({ server, figures }: ServerEvidence): Finding[] {
 /** Finds an ensemble that elects a leader again and again. */
 function findFrequentElections(servers: readonly ServerEvidence[]): Finding[] {
   const readTimes = (name: string) => servers.flatMap(({ figures }) => figures?.get(name) ?? []).map(Number);
-  // Apache and earlier releases also count a follower's attempts to rejoin a leader that has stayed.
+  // Apache also counts a follower's attempts to rejoin a leader that has stayed, so the leader's age decides.
   const leaderTimes = readTimes("leader_uptime");
-  if (leaderTimes.length > 0 && Math.min(...leaderTimes) > recentMs) return [];
   // Apache's `uptime` restarts at each election.
   const times = leaderTimes.length > 0 ? leaderTimes : readTimes("uptime");
   const quietMs = Math.min(...times);

@@ -14,9 +14,7 @@ const pollMs = 200;
 
 /** True if the server has counted mismatches, and does not tell whether they last. */
 export function hasOnlyCount({ figures = new Map() }: ServerEvidence): boolean {
-  // The count of earlier releases includes data that the server has replaced.
-  return !["digest_differs", "healing_reason", "healed_reason"].some((name) => figures.has(name)) &&
-    Number(figures.get("digest_mismatches_count")) > 0;
+  return !figures.has("digest_differs") && Number(figures.get("digest_mismatches_count")) > 0;
 }
 
 /** Asks each member that has only a count again, until a write decides or `timeoutMs` is over. */

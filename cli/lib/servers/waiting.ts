@@ -8,7 +8,6 @@ export interface Waiting {
   /** Why the server is waiting, and which data it has. */
   readonly seen: string;
   readonly next: string;
-  /** The server's id. Earlier releases do not report it. */
   readonly serverId?: number;
   /** Ids of the voters that the server does not hear from; undefined if it waits for another reason. */
   readonly awaited?: readonly number[];
@@ -16,23 +15,16 @@ export interface Waiting {
 
 /** @param figures The `mntr` of a server. @returns Undefined if the server serves, or reports no reason. */
 export function parseWaiting(figures: ReadonlyMap<string, string> | undefined): Waiting | undefined {
-  if (figures === undefined) return undefined;
-  const next = figures.get("waiting_next"), reason = figures.get("waiting_reason");
-  if (next !== undefined) {
-    const id = figures.get("waiting_server_id");
-    const isMissing = figures.get("waiting_cause") === "missing servers";
-    return {
-      seen: `${reason}. It has ${figures.get("waiting_has")}`,
-      next,
-      ...(id !== undefined && { serverId: Number(id) }),
-      ...(isMissing && { awaited: reason?.match(/\d+/g)?.map(Number) }),
-    };
-  }
-  // Earlier releases report only the reason for healing.
-  const damage = figures.get("healing_reason");
-  return damage === undefined
-    ? undefined
-    : { seen: `it needs to copy a leader's data (${damage})`, next: "see its log" };
+  const next = figures?.get("waiting_next");
+  if (figures === undefined || next === undefined) return undefined;
+  const reason = figures.get("waiting_reason"), id = figures.get("waiting_server_id");
+  const isMissing = figures.get("waiting_cause") === "missing servers";
+  return {
+    seen: `${reason}. It has ${figures.get("waiting_has")}`,
+    next,
+    ...(id !== undefined && { serverId: Number(id) }),
+    ...(isMissing && { awaited: reason?.match(/\d+/g)?.map(Number) }),
+  };
 }
 
 export function formatWaitReason({ seen, next }: Waiting): string {

@@ -67,7 +67,6 @@ test.each<[Record<string, string>, string[]]>([
   ]],
   [{ recent_looking_count: "1", looking_count: "14", uptime: "9000000" }, []],
   [{ looking_count: "14", uptime: "1000" }, ["14 times since its start"]],
-  [{ recent_elections: "14", looking_count: "14", uptime: "1000" }, ["14 times since its start"]],
   [{ looking_count: "14", uptime: "390000" }, []],
 ])("a follower with %j has had no election if its leader has stayed", (figures, counts) => {
   const leader = well(1, { figures: new Map([["leader_uptime", "400000"]]) });
@@ -142,7 +141,6 @@ describe("one server", () => {
           ["healed_at_ms", "1795224368775"],
           ["healed_by_server", "3"],
           ["healed_reason", "An entry lacks its end"],
-          ["digest_mismatches_count", "3"],
         ]),
       },
       "it healed itself at 2026-11-21T01:26:08.775Z with the data of server 3. Before: An entry lacks its end",
@@ -151,12 +149,12 @@ describe("one server", () => {
       "waits for data",
       {
         figures: new Map([
-          ["healing_reason", "its disk is empty"],
-          ["healing_awaits_servers", "1,3"],
-          ["digest_mismatches_count", "3"],
+          ["waiting_reason", "its disk is empty"],
+          ["waiting_has", "no data"],
+          ["waiting_next", "start server 3"],
         ]),
       },
-      "it needs to copy a leader's data (its disk is empty)",
+      "its disk is empty. It has no data",
     ],
     ["refuses words", { refused: ["cons", "hash"] }, "is not allowed to answer cons, hash"],
     ["has a slow disk", figures("avg_fsynctime", "25.5"), "an fsync takes 25.5 ms"],
