@@ -1,16 +1,6 @@
 /** Breaks running text into lines at spaces; a word longer than `width` gets a line of its own. */
 export function wrapText(text: string, width: number): string[] {
-  const lines: string[] = [];
-  let line = "";
-  for (const word of text.split(" ")) {
-    if (line !== "" && Bun.stringWidth(line) + 1 + Bun.stringWidth(word) > width) {
-      lines.push(line);
-      line = word;
-    } else {
-      line += line === "" ? word : ` ${word}`;
-    }
-  }
-  return [...lines, line];
+  return Bun.wrapAnsi(text, width).split("\n");
 }
 
 /** @returns The width for help text: the terminal's width, or 80 columns in a pipe. */
