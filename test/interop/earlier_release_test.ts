@@ -6,8 +6,8 @@ import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.10.4. */
-const release = "788af7bb";
+/** Zoon 0.10.5. */
+const release = "74e3fefa";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
