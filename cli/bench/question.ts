@@ -93,7 +93,10 @@ export function readQuestion(flags: BenchFlags): Question {
     };
   });
   const faults = flags.killLeader
-    ? parseFaultFlag(`kill:leader@${Math.ceil(durationMs / 2)}ms`)
+    ? parseFaultFlag(`kill:leader@${Math.ceil(durationMs / 2)}ms`).map((fault) => ({
+      ...fault,
+      text: "--kill-leader",
+    }))
     : flags.fault ?? [];
   for (const load of loads) checkLoad(load, flags);
   const variants = against === undefined

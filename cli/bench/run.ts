@@ -65,7 +65,7 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
     // An error must not discard the figures measured before it.
     const hasRounds = entries.some(({ rounds }) => rounds.length > 0);
     if (hasRounds || (errors.length === 0 && entries.length === question.variants.length)) {
-      const { report, sides } = buildReport(entries, question, { stopped, hasFailover: flags.killLeader });
+      const { report, sides } = buildReport(entries, question, { stopped });
       const presentation = present(sides, question, report);
       const formats = preset?.buildFormats(report, presentation) ?? { json: report, csv: formatCsv(report) };
       writeReport(flags, presentation, formats);

@@ -25,11 +25,11 @@ export function runCheck(
   flags: BenchFlags & { readonly load: keyof typeof checkRates },
 ): Promise<number> {
   if ((flags.servers?.length ?? 0) > 1) throw wrongUsage("check takes one value of --servers, not a list");
-  const profile = { ...common, rate: checkRates[flags.load] };
-  const { connections, keys, valueBytes, rate, rateMin } = profile;
+  const { connections, keys, valueBytes, rateMin } = common;
+  const rate = checkRates[flags.load];
   const conditions = parseGoalFlag(
-    `read:p99<=${profile.readP99MaxMs}ms,write:p99<=${profile.writeP99MaxMs}ms,` +
-      `max<=${profile.slowestMaxMs}ms,deviation<=${profile.deviationMaxMs}ms`,
+    `read:p99<=${common.readP99MaxMs}ms,write:p99<=${common.writeP99MaxMs}ms,` +
+      `max<=${common.slowestMaxMs}ms,deviation<=${common.deviationMaxMs}ms`,
   );
   const valueSize = [{ min: valueBytes, max: valueBytes }];
   // Allow enough requests in flight to ride out a server pause: they are then late, not unsent.
@@ -43,21 +43,10 @@ export function runCheck(
     question: { ...question, variants, goal: { conditions, rateMin } },
     buildFormats(report, presentation) {
       const [{ hosts }] = report.clusters;
-      const result = report.results.at(0);
       const length = describeLength(report);
       const servers = appendTls(hosts, report);
       const head = `${servers}: get=10,set=1; ${rate}/s over ${connections} connections; ${length}`;
-      return {
-        json: {
-          cluster: hosts,
-          load: flags.load,
-          profile,
-          ...result?.goal,
-          result,
-          ...report,
-        },
-        text: { ...presentation, head: [head], tables: [], plot: undefined },
-      };
+      return { json: report, text: { ...presentation, head: [head], tables: [], plot: undefined } };
     },
   });
 }

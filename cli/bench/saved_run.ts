@@ -100,6 +100,7 @@ const run = z.object({
     events: z.array(z.object({ fault: z.string() })),
     writes: z.object({ missing: amount.nullable() }).optional(),
   }).optional(),
+  /** In earlier releases, only this field shows a run with `--kill-leader`. */
   failover: z.unknown().optional(),
 });
 

@@ -52,7 +52,8 @@ export function describeFaults(
   const hasRounds = sides.length > 1 || results.length > 1;
   const lines = events.map((event): Line => {
     const { fault, problem } = event;
-    if (problem !== null) return { style: "red", text: `--fault ${fault} failed: ${problem}.` };
+    const typed = fault === "--kill-leader" ? fault : `--fault ${fault}`;
+    if (problem !== null) return { style: "red", text: `${typed} failed: ${problem}.` };
     // With one fault and one round, the report's answer already states the outage.
     const outage = hasRounds || events.length > 1 ? ` ${describeOutage([findWorstOutage([event])])}` : "";
     return { text: describeFaultEvent(event, durationMs!) + outage };

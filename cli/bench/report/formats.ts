@@ -124,8 +124,6 @@ export function formatCsv({ results, clusters, series, stopped, variants }: Repo
     result.operations.map((each) => {
       const { figure, value, rounds, verdict } = variants[result.variant ?? 0];
       const bound = (ratio?: number) => Number.isFinite(ratio) ? Number(ratio!.toPrecision(4)) : null;
-      const readRound = (figures: typeof ofRounds) =>
-        Object.fromEntries(figures.map(({ name, csv }) => [csv, result[name] ?? null]));
       return {
         cluster: result.cluster,
         round: result.round,
@@ -135,14 +133,12 @@ export function formatCsv({ results, clusters, series, stopped, variants }: Repo
         errors: formatErrorCounts([each]),
         ...series && { [series.flag.replace("-", "_")]: readListValue(series.flag, result.parameters!) },
         ...stopped && { stopped: result.stopped },
-        // This column keeps the position that it had in earlier releases.
-        ...readRound(ofRounds.filter(({ name }) => name === "watchEventsPerHandOver")),
         ...results[0].isWarmUp && { warm_up: result.isWarmUp === true },
         ...isList &&
           { rounds: rounds.length, figure, value, min: Math.min(...rounds), max: Math.max(...rounds) },
         ...isList &&
           { ratio: bound(verdict?.ratio), ratio_low: bound(verdict?.low), ratio_high: bound(verdict?.high) },
-        ...readRound(ofRounds),
+        ...Object.fromEntries(ofRounds.map(({ name, csv }) => [csv, result[name] ?? null])),
         ...tls && { tls },
       };
     })

@@ -73,11 +73,6 @@ export interface Report extends Partial<Comparison> {
     & Partial<Found>;
   /** Fault report of the worst round. */
   readonly faults?: FaultReport;
-  /** The outcome of `--kill-leader`. */
-  readonly failover?: Pick<FaultReport["events"][number], "node" | "silenceMs" | "writeSilenceMs"> & {
-    readonly killedAtMs: number;
-    readonly connectionsMs: FaultReport["connectionsMs"];
-  };
 }
 
 /** Aggregates the rounds of each variant. Each variant's `parameters` describe an average round. */
@@ -141,7 +136,7 @@ function findWorst(results: readonly Round["result"][]): FaultReport | undefined
 export function buildReport(
   variants: readonly Measured[],
   question: Question,
-  { stopped, hasFailover }: { stopped: boolean; hasFailover?: boolean },
+  { stopped }: { stopped: boolean },
 ): { report: Report; sides: Side[] } {
   const { list, goal, figure } = question;
   const common = { date: new Date().toISOString(), machine: describeThisMachine(), stopped };
@@ -173,9 +168,6 @@ export function buildReport(
     (faults === undefined || isCleanFaultRun(faults));
   const text = goal?.conditions.map(({ text }) => text).join() ?? "";
   const found = sides.length === 1 && sides[0].round.search?.found;
-  const { node = null, atMs: killedAtMs = 0, silenceMs = 0, writeSilenceMs = null } = faults?.events[0] ?? {};
-  const failover = faults &&
-    { node, killedAtMs, silenceMs, writeSilenceMs, connectionsMs: faults.connectionsMs };
   const report: Report = {
     event: "report",
     ...common,
@@ -193,7 +185,6 @@ export function buildReport(
     ...goal && { goal: { text, passed, ...found, ...goal } },
     ...sides.length === 2 && comparisons[0],
     ...faults && { faults },
-    ...hasFailover && node !== null && { failover },
   };
   return { report, sides };
 }

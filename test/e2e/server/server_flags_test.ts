@@ -104,7 +104,11 @@ describe("ensemble -- COMMAND", () => {
 
 describe("the bench's own servers", () => {
   const short = `--duration 200ms --warmup 0 --connections 1 --keys 1 ${patientFlags.join(" ")}`;
-  testRows(() => ({}), [[`zoon bench --servers 3 --kill-leader ${short} --json`, 0, '…"failover":{…']]);
+  testRows(() => ({}), [[
+    `zoon bench --servers 3 --kill-leader ${short} --json`,
+    0,
+    '…"fault":"--kill-leader"…',
+  ]]);
 });
 
 const ownNetwork = `${unshare("--net").join(" ")} sh -ec`;

@@ -162,6 +162,12 @@ describe("advice names only flags that the same run accepts", () => {
       .toEqual([expect.stringContaining("on a disk in TMPDIR")]);
   });
 
+  /** An earlier release marked a check by its `profile` alone. */
+  function toEarlierForm(json: string): string {
+    const { parameters: { preset, ...parameters }, ...report } = JSON.parse(json);
+    return JSON.stringify({ ...report, parameters, ...preset && { profile: {} } });
+  }
+
   test.each([["check", []], ["--rate 1k", ["--workers", "--against"]]])(
     "if two saved runs of %s are compared, also from an earlier release",
     async (words, flags) => {
@@ -169,7 +175,7 @@ describe("advice names only flags that the same run accepts", () => {
       const model: Model = () => ({ latencyMs: () => 1 + requests++ % 700 / 100, end: { cpuShare: 0.95 } });
       const { out } = await runModelled(`${words} -s ${serverA} --duration 2s --json`, model);
       const file = makeTempPath();
-      writeFileSync(file, out.replace(/,\s*"preset": ?"check"/g, ""));
+      writeFileSync(file, toEarlierForm(out));
       const compared = await runInVirtualTime(`compare ${file} ${file} --fail-if-slower 1%`);
       expect(listFlags(compared.out).sort()).toEqual(["--duration", ...flags].sort());
     },

@@ -3,6 +3,7 @@ import { describe, expect, spyOn, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import * as writes from "../../../../cli/bench/missing_writes.ts";
 import type { Report } from "../../../../cli/bench/report/report.ts";
+import { findDifferences, readSavedRun } from "../../../../cli/bench/saved_run.ts";
 import * as target from "../../../../cli/lib/kit/connect/target.ts";
 import * as control from "../../../../cli/lib/servers/control_client.ts";
 import { makeTempPath } from "../../../kit/temporary.ts";
@@ -162,6 +163,17 @@ describe("bench check", () => {
       .toEqual([1, expect.stringContaining(text), "FAIL"]);
   });
 
+  test("--json prints the report of any run, with the load and the lines in it", async () => {
+    const report = JSON.parse((await check(" --json", {})).out);
+    expect(report).toMatchObject({
+      clusters: [{ hosts: serverA }],
+      parameters: { preset: "check", rate: 1100 },
+      passed: true,
+    });
+    expect(report.results[0].goal.lines).toHaveLength(7);
+    expect(["cluster", "load", "profile", "lines", "result"].filter((field) => field in report)).toEqual([]);
+  });
+
   test.each([["s", 1100], ["m", 11_000], ["l", 55_000]])(
     "--load %s is the load of the guide",
     async (size, rate) => {
@@ -203,10 +215,33 @@ describe("a run with faults", () => {
 
   test("--kill-leader kills the leader half way through, starts it again, and passes", async () => {
     const { code, out, commands } = await runWithFaults("--kill-leader --json");
-    const { failover, faults }: Report = JSON.parse(out);
+    const { faults }: Report = JSON.parse(out);
     expect([code, commands]).toEqual([0, ["kill 2", "start 2"]]);
-    expect(faults!.events).toMatchObject([{ node: 2, state: "leader", problem: null }]);
-    expect(failover!.killedAtMs).toBeWithin(1000, 1201);
+    expect(faults!.events).toMatchObject([{
+      fault: "--kill-leader",
+      node: 2,
+      state: "leader",
+      problem: null,
+    }]);
+    expect(faults!.events[0].atMs).toBeWithin(1000, 1201);
+  });
+
+  test("--kill-leader is named as it was typed if it fails", async () => {
+    const { out } = await runWithFaults("--kill-leader", { refused: "kill" });
+    expect(out).toContain("--kill-leader failed: ");
+    expect(out).not.toContain("--fault --kill-leader");
+  });
+
+  test("a run with --kill-leader has the same load as one that 0.10.5 saved", async () => {
+    const report: Report = JSON.parse((await runWithFaults("--kill-leader --json")).out);
+    const readBack = (json: object) => {
+      const file = makeTempPath();
+      writeFileSync(file, JSON.stringify(json));
+      return readSavedRun(file);
+    };
+    const withFault = { ...report, faults: { events: [{ fault: "kill:leader@1000ms" }] } };
+    expect(findDifferences(readBack(report), readBack({ ...withFault, failover: { node: 2 } }))).toEqual([]);
+    expect(findDifferences(readBack(report), readBack(withFault))).toHaveLength(1);
   });
 
   const goal = "--rate 1k --goal max<20s";
