@@ -1,4 +1,5 @@
 /** Turns the flags of `zoon bench` into variants and rounds. */
+import { maskIfSecret } from "../../src/config/config_error.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import type { BenchFlags } from "./options.ts";
@@ -41,7 +42,7 @@ export function readQuestion(flags: BenchFlags): Question {
     servers,
     observers,
     "fsync-delay": fsyncDelay,
-    vary: vary?.values,
+    vary: vary?.values.map((value) => maskIfSecret(vary.key, value)),
     connections,
     "in-flight": inFlight,
     "value-size": valueSize,

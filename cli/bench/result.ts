@@ -2,7 +2,7 @@
 import { measureRequests } from "./figures.ts";
 import { inFlightMax } from "./load/layout.ts";
 import { isLock } from "./load/operations.ts";
-import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
+import { findDiskWaitMs, type LoadPlan, maskSetting } from "./load/plan.ts";
 import type { Tally } from "./load/tally.ts";
 import type { OutageFigures } from "./outage.ts";
 import type { Outcome } from "./outcome.ts";
@@ -255,7 +255,7 @@ export function buildParameters(load: LoadPlan) {
     sessionTimeoutMs: load.sessionTimeoutMs,
     seed: load.seed,
     ...load.preset && { preset: load.preset },
-    ...load.ensemble && { ensemble: load.ensemble },
+    ...load.ensemble && { ensemble: { ...load.ensemble, set: load.ensemble.set.map(maskSetting) } },
   };
 }
 

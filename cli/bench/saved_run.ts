@@ -6,6 +6,7 @@ import { decodeNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { showText } from "../lib/kit/text/show.ts";
 import { computeMedians, latencyFigures, mapFigures, roundFigures } from "./figures.ts";
 import { mustRunAlone } from "./load/operations.ts";
+import { maskSetting } from "./load/plan.ts";
 import { countErrors } from "./report/numbers.ts";
 import { geometricMeanOf, maxOf, sumOf } from "./statistics.ts";
 
@@ -83,7 +84,8 @@ const run = z.object({
       servers: amount,
       observers: amount.optional(),
       fsyncDelayMs: amount,
-      set: z.array(z.string()).readonly(),
+      // Earlier releases saved secrets as they were typed.
+      set: z.array(z.string().transform(maskSetting)).readonly(),
     }).optional(),
   }),
   clusters: z.array(z.object({

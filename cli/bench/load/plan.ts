@@ -1,4 +1,5 @@
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
+import { maskIfSecret } from "../../../src/config/config_error.ts";
 import { sumOf } from "../statistics.ts";
 import type { MixPart } from "./operations.ts";
 
@@ -14,6 +15,11 @@ export interface EnsemblePlan {
   readonly fsyncDelayMs: number;
   /** `key=value` lines for the servers' zoo.cfg. */
   readonly set: readonly string[];
+}
+
+/** @returns A `key=value` line as it may be printed. */
+export function maskSetting(setting: string): string {
+  return setting.replace(/^(.*?)=(.*)/s, (_line, key, value) => `${key}=${maskIfSecret(key, value)}`);
 }
 
 /** A load, as the user describes it. */
