@@ -165,7 +165,11 @@ describe("a run", () => {
 
   test("of check has the size of --load, and one size of ensemble", async () => {
     const { out, plans } = await runModelled(`check -s ${serverA} --duration 200ms --load m --json`);
-    expect([JSON.parse(out).load, plans[0].rate, plans[0].durationMs]).toEqual(["m", 11_000, 200]);
+    expect([JSON.parse(out).parameters.rate, plans[0].rate, plans[0].durationMs]).toEqual([
+      11_000,
+      11_000,
+      200,
+    ]);
     await expectFailure(runModelled("check --servers 1,3"), "check takes one value of --servers");
   });
 });
