@@ -6,7 +6,7 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
   "Health": [
     ["zoon_role", "1 for the role in which the server serves clients. All are 0 during an election"],
     ["zoon_sick", "1 for the cause that makes the server [sick](failover.md#a-sick-server)"],
-    ["zoon_disk_error", "1 while the disk refuses writes, as when it is full"],
+    ["zoon_disk_error", "1 while the disk refuses txns or snapshots, as when it is full"],
     ["zoon_digest_differs", "1 for as long as a [digest mismatch](damage.md#a-digest-mismatch) lasts"],
     ["zoon_worker_digest_differs", "appears while a worker has such a mismatch, and the main process has none"],
     ["digest_mismatches_count", "times that the tree's digest differed from that in a txn or snapshot"],

@@ -19,7 +19,7 @@ export function readOwnMetrics(view: StatusView): (OwnMetric & { readonly value:
   const { treeSize, highestCounter } = view;
   return [
     // Apache's server exits when the disk is full.
-    gauge("disk_error", view.diskError === undefined ? 0 : 1),
+    gauge("disk_error", (view.diskError ?? view.snapshotError) === undefined ? 0 : 1),
     gauge("tree_bytes", treeSize.bytes),
     gauge("max_tree_bytes", treeSize.bytesMax),
     counter("tree_full_refused_writes", treeSize.refusedWrites),

@@ -237,6 +237,8 @@ export interface StatusView {
 
   /** Why writes to the disk fail, such as ENOSPC if it is full; undefined while they succeed. */
   readonly diskError: DiskErrorStatus | undefined;
+  /** Why the last snapshot could not be written. That alone stops no write. */
+  readonly snapshotError?: DiskErrorStatus;
   /** The server's gray failure, such as a slow disk; undefined while it is healthy. */
   readonly sickness?: SicknessStatus | undefined;
   /** How long an fsync of the txn log takes now, in ms; undefined if there were too few recent fsyncs. */

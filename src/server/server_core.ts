@@ -243,7 +243,10 @@ export class ServerCore {
   startPeriodicTasks(recovered: Recovered, ownTasks: readonly PeriodicTask[] = []): void {
     const { config: { storage }, world: { clock }, database, hub, tree } = this;
     const tasks = makeServerTasks({ config: this.config, clock, hub, tree, database });
-    database.snapshots.takeAfterReplay(recovered, storage.snapshotEveryTxns);
+    const isShort = recovered.txnsReplayed < storage.snapshotEveryTxns / 2;
+    if (recovered.txnsReplayed > 0) {
+      database.snapshots.takeAfterReplay(isShort && storage.purge !== undefined);
+    }
     this.#periodicTasks = new PeriodicTasks(this.pauses, [
       ...tasks,
       ...this.sickness.tasks(),

@@ -77,6 +77,7 @@ export function readStatus(options: StatusOptions, ensemble: EnsembleStatus | un
     lastSnapshot: database.snapshots.last,
     outstandingRequests: hub.flow.pendingCount,
     diskError: database.diskError ?? undefined,
+    snapshotError: database.snapshots.error ?? undefined,
     sickness: options.sickness.status,
     recentFsyncMs: database.log.recentFsyncs.medianMs(clock.monotonicMs()),
     certificateDaysLeft: expiresMs && Math.floor((expiresMs - clock.wallMs()) / dayMs),

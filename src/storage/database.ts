@@ -15,7 +15,7 @@ import { type EpochName, raiseEpochs } from "./recovery/epoch_files.ts";
 import { NoDatabaseError, RecoveryError } from "./errors.ts";
 import { computeFingerprint } from "./recovery/history_file.ts";
 import { inspect, readSmallFiles, summarizeData } from "./recovery/inspect.ts";
-import { type Compression, listByZxid } from "./file_names.ts";
+import { type Compression } from "./file_names.ts";
 import { openCatchUpLog } from "./log/catch_up_log.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
@@ -23,7 +23,7 @@ import { fsyncDataDirectory, prepareDataDirectory, removeInitializeFiles } from 
 import { ServerLog, type ServerLogEffects, type ServerLogOptions } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
-import { type Replay, Snapshotter } from "./snapshots/snapshotter.ts";
+import { Snapshotter } from "./snapshots/snapshotter.ts";
 import type { LoadedSnapshot } from "./recovery/recovery.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
@@ -39,11 +39,12 @@ export type DatabaseEffects =
   & Partial<Pick<ServerLogEffects, "onStepEnd">>;
 
 /** What {@link Database.load} found. */
-export interface Recovered extends Replay {
+export interface Recovered {
   /** The loaded snapshot; null if there is none. */
   readonly snapshot: LoadedSnapshot | null;
   /** Newest zxid in the tree; {@link untrustedZxid} for a member without usable data, whose tree is empty. */
   readonly lastZxid: Zxid;
+  readonly txnsReplayed: number;
   readonly snapshotMs: number;
   readonly replayMs: number;
 }
@@ -123,6 +124,7 @@ export class Database {
         if (this.log.isBusy && tree.lastProcessedZxid > this.log.loggedZxid) this.log.add({ onEnd });
         else onEnd(null);
       },
+      prepare: () => this.#history.saveReplayedEpochs(),
       onWritten: (snapshot) => this.#needed.onSnapshot(snapshot),
     });
     // A standalone server has no learners.
@@ -233,12 +235,9 @@ export class Database {
     return loggedZxid < Math.min(lastZxid, this.tree.lastProcessedZxid);
   }
 
-  /**
-   * Why the log, the latest snapshot or a leader's data could not be written, as on a full disk; null while
-   * all is well.
-   */
+  /** Why the log, an epoch or a leader's data could not be written, as on a full disk; else null. */
   get diskError(): DiskError | null {
-    return this.log.error ?? this.snapshots.error ?? this.#epochOrLeaderDataError;
+    return this.log.error ?? this.#epochOrLeaderDataError;
   }
 
   /** @returns Directories of old data that may be removed to make room. */
@@ -355,10 +354,9 @@ export class Database {
         reason: verdict.epochsText,
       });
     }
-    for (const first of firstTxns) this.#history.onEpoch(...first);
+    for (const first of firstTxns) this.#history.onReplayedEpoch(...first);
     const times = { snapshotMs: loadedMs - startMs, replayMs: clock.monotonicMs() - loadedMs };
-    const newLogs = listByZxid(disk, dirs.logs, "log").filter(({ zxid }) => zxid > (snapshot?.zxid ?? 0));
-    return { snapshot, lastZxid: verdict.zxid, txnsReplayed, logsSinceSnapshot: newLogs.length, ...times };
+    return { snapshot, lastZxid: verdict.zxid, txnsReplayed, ...times };
   }
 
   /** The newest txn that survives a power cut; 0 without fsyncs. */
@@ -547,6 +545,7 @@ export class Database {
 
   *#reloadInSteps(): DiskWork<Recovered> {
     const loaded = this.#read();
+    if ((loaded.snapshot?.zxid ?? 0) < (this.snapshots.last?.zxid ?? 0)) this.snapshots.onLastRemoved();
     yield* this.#makeDurable(loaded);
     return loaded;
   }
@@ -630,7 +629,6 @@ const noData: Recovered = {
   snapshot: null,
   lastZxid: untrustedZxid,
   txnsReplayed: 0,
-  logsSinceSnapshot: 0,
   snapshotMs: 0,
   replayMs: 0,
 };

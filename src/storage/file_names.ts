@@ -52,6 +52,9 @@ export const zxidSeenName = ".zoon.heard";
 /** Name of the incomplete-sync marker file: see sync_marker.ts. */
 export const syncMarkerName = ".zoon.doubt";
 
+/** Name of the file that names the interim snapshot: see interim_snapshots.ts. */
+export const interimHintName = ".zoon.interim";
+
 /** @returns The temporary name that a file has until it is complete. */
 export function partialName(name: string): string {
   return `.${name}${partialEnding}`;

@@ -30,12 +30,12 @@ export class FileSurvey {
   #lastMs = -Infinity;
   readonly #loggedZxid: () => Zxid;
   #lastZxid: Zxid = -1;
-  readonly #needed: Pick<NeededFiles, "look" | "hasMissing">;
+  readonly #needed: Pick<NeededFiles, "look" | "hasWork">;
 
   constructor(
     { disk, dirs }: DataFiles,
     loggedZxid: () => Zxid,
-    needed: Pick<NeededFiles, "look" | "hasMissing">,
+    needed: Pick<NeededFiles, "look" | "hasWork">,
   ) {
     this.#needed = needed;
     this.#loggedZxid = loggedZxid;
@@ -47,7 +47,7 @@ export class FileSurvey {
   refresh(nowMs: number): void {
     const zxid = this.#loggedZxid();
     const pauseMs = Math.max(pauseMsMin, this.#files * pauseMsPerFile);
-    const isIdle = zxid === this.#lastZxid && !this.#needed.hasMissing;
+    const isIdle = zxid === this.#lastZxid && !this.#needed.hasWork;
     const dueMs = this.#lastMs + (isIdle ? idleFactor * pauseMs : pauseMs);
     if (this.#queue.isBusy || nowMs < dueMs) return;
     this.#lastZxid = zxid;

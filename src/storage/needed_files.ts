@@ -11,8 +11,9 @@
  *    be acknowledged and not committed yet. With an earlier snapshot, a start would find whole data that
  *    lacks them.
  *
- * Steps 2 and 3 are left out while somebody seems to wipe or replace the data. Nothing here is a step of the
- * log, so neither an election nor a stop waits for it.
+ * Steps 2 and 3 are left out while somebody seems to wipe or replace the data. Any other snapshot that has
+ * failed must wait then too, so its retry also begins here. Nothing here is a step of the log, so neither an
+ * election nor a stop waits for it.
  */
 import { DiskError } from "../base/disk.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -74,9 +75,9 @@ export class NeededFiles {
     this.#options = options;
   }
 
-  /** True from the time that a file is found missing until the next start no longer needs it. */
-  get hasMissing(): boolean {
-    return this.#hasMissing;
+  /** True while the next start needs a missing file, or a snapshot is due. */
+  get hasWork(): boolean {
+    return this.#hasMissing || this.#options.snapshots.isDue;
   }
 
   /** Forgets all files. Nothing is looked for until {@link watch}. */
@@ -185,8 +186,8 @@ export class NeededFiles {
   get #mayTakeSnapshot(): boolean {
     const { clock, snapshots, findServedZxid } = this.#options;
     const missingZxid = this.#logs.findLast(({ isMissing }) => isMissing)?.lastZxid ?? 0;
-    return this.#hasMissing && !this.#mustCloseLog && findServedZxid() >= missingZxid &&
-      !snapshots.isWriting && clock.monotonicMs() >= this.#failedMs + waitMs;
+    const isDue = this.#hasMissing ? clock.monotonicMs() >= this.#failedMs + waitMs : snapshots.isDue;
+    return isDue && !this.#mustCloseLog && findServedZxid() >= missingZxid && !snapshots.isWriting;
   }
 
   /** @returns The path of the file that a start would mix with this server's data, if there is one. */
@@ -204,6 +205,7 @@ export class NeededFiles {
     if (this.#mustCloseLog) log.closeFile();
     this.#dropUnneeded();
     if (!this.#mayTakeSnapshot) return;
+    if (!this.#hasMissing) return snapshots.retry();
     const errorBefore = snapshots.error;
     snapshots.take((path) => {
       // The end of a role aborts a snapshot, too. That is no failure.

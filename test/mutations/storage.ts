@@ -204,4 +204,11 @@ export const storage: readonly Mutation[] = [
     to: "if (this.#committedCount > 0) database.snapshots.stop();",
     noticedBy: ["test/unit/replication/leader_role_test.ts"],
   },
+  {
+    bug: "the snapshot of a start hides a fingerprint that no file has",
+    file: "src/storage/database.ts",
+    from: "this.#history.onReplayedEpoch(...first)",
+    to: "this.#history.onEpoch(...first)",
+    noticedBy: ["test/unit/storage/start_snapshot_test.ts"],
+  },
 ];

@@ -14,7 +14,7 @@ export interface MirrorReport extends MirrorStatus {
 
 /** @returns The state that a mirror's status shows. */
 export function buildMirrorReport(view: StatusView): MirrorReport {
-  const { ensemble, lastZxid, znodeCount, diskError, digestDiffers } = view;
+  const { ensemble, lastZxid, znodeCount, snapshotError, diskError = snapshotError, digestDiffers } = view;
   const status = ensemble!.mirror!;
   const problem = diskError === undefined
     ? status.problem

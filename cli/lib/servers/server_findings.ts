@@ -1,4 +1,5 @@
 /** The table of faults that a single server can have: each row gives a test, severity, cause and remedy. */
+import { describeDiskError as describeFileError, type DiskErrorCode } from "../../../src/base/disk.ts";
 import { describeFailedHandshakes, handshakeRemedy } from "../../../src/admin/handshake_text.ts";
 import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.ts";
 import { describeSickness, getSicknessRemedy, hasFallenBehind } from "../../../src/admin/sickness_text.ts";
@@ -297,7 +298,9 @@ export function findDiskError({ figures }: ServerEvidence): Fault | undefined {
   const code = figures?.get("disk_error_code");
   return code === undefined ? undefined : {
     severity: "error",
-    seen: `${describeDiskError(code)}: writes fail, reads still work`,
+    seen: figures!.has("disk_error_only")
+      ? `it cannot write a snapshot, so no txn log is purged: ${describeFileError(code as DiskErrorCode)}`
+      : `${describeDiskError(code)}: writes fail, reads still work`,
     advice: "make room or repair the disk; the server then continues by itself",
   };
 }

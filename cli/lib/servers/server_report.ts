@@ -115,10 +115,7 @@ export interface MonitorReport {
   readonly learners: number | undefined;
   /** Number of txns since the server started whose digest did not match the server's data. */
   readonly digestMismatches?: number;
-  /**
-   * Code of the error with which the server's disk refuses writes, such as ENOSPC; undefined while writes
-   * succeed.
-   */
+  /** Code of the error with which the server's disk refuses txns or snapshots, such as ENOSPC. */
   readonly diskError?: string;
   /** Why the server replaced its data with a leader's; undefined if it has not done so since it started. */
   readonly healed?: string;

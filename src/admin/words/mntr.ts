@@ -98,7 +98,9 @@ function readDetails(view: StatusView): Readonly<Record<string, readonly Field[]
 function readHealthFields(view: StatusView): Field[] {
   const fields: Field[] = [];
   const show = (name: string, value: string | number) => fields.push([name, value]);
-  if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
+  const diskError = view.diskError ?? view.snapshotError;
+  if (diskError !== undefined) show("disk_error_code", diskError.code);
+  if (diskError !== view.diskError) show("disk_error_only", "snapshots");
   show("sick", view.sickness === undefined ? 0 : 1);
   fields.push(...Object.entries(makeSicknessFields(view.sickness)));
   if (view.recentFsyncMs !== undefined) show("recent_fsync_ms", view.recentFsyncMs.toFixed(1));

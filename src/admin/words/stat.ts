@@ -38,10 +38,9 @@ function formatHeading(view: StatusView): string {
   const readOnly = view.mode === "read-only" ? "READ-ONLY mode; serving only read-only clients\n" : "";
   // Not one of Apache's lines. Without it nobody could tell why this server opens no sessions: other words
   // may be disabled.
-  const { diskError } = view;
-  const disk = diskError === undefined
-    ? ""
-    : `Disk error: ${diskError.code}; serving only reads of open sessions\n`;
+  const diskError = view.diskError ?? view.snapshotError;
+  const effect = view.diskError ? "serving only reads of open sessions" : "no snapshot can be written";
+  const disk = diskError === undefined ? "" : `Disk error: ${diskError.code}; ${effect}\n`;
   return `Zookeeper version: ${view.process.version}\n${readOnly}${disk}`;
 }
 

@@ -83,6 +83,8 @@ export class HistoryRecord {
   #writtenBytes: number | undefined;
   /** The entries in the backup copy of `.zoon.epochs`; null if the copy has to be written. */
   #copied: History | null = noHistory.history;
+  /** True if {@link #stored} has fingerprints that a replay has found, and the files may lack them. */
+  #hasReplayed = false;
   #highestZxidSeen: Zxid = 0;
 
   constructor(options: HistoryRecordOptions, source: HistorySource) {
@@ -167,6 +169,13 @@ export class HistoryRecord {
    */
   onEpoch(epoch: number, lastZxid: Zxid, fingerprint: number | null): void {
     this.#stored = { ...this.#stored, history: this.previewEpoch(epoch, lastZxid, fingerprint) };
+  }
+
+  /** Like {@link onEpoch}, for a txn that a replay has found in the log. */
+  onReplayedEpoch(epoch: number, lastZxid: Zxid, fingerprint: number): void {
+    const { history } = this.#stored;
+    this.onEpoch(epoch, lastZxid, fingerprint);
+    this.#hasReplayed ||= this.#stored.history !== history || this.#copied === null;
   }
 
   /** @returns The history that {@link onEpoch} would produce. */
@@ -275,6 +284,22 @@ export class HistoryRecord {
   }
 
   // Writes that the caller waits for.
+
+  /**
+   * Makes the fingerprints durable that only a replay has found. A snapshot hides their txns from each later
+   * replay. Without them, this server could take another history for its own.
+   *
+   * @throws {DiskError}
+   */
+  *saveReplayedEpochs(): DiskWork {
+    if (this.#hasReplayed) yield* this.#queue.addAndWait(this.#writeEntries());
+  }
+
+  *#writeEntries(): DiskWork {
+    const { history } = this.#stored;
+    yield* this.#writeDurably(this.#clearCommittedIfFsyncOff({ ...this.#written, history }));
+    this.#hasReplayed = false;
+  }
 
   /**
    * Makes the files name no txn after `zxid`.

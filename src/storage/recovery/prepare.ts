@@ -6,6 +6,7 @@ import { removeIfExists } from "../small_files.ts";
 import {
   historyCopyName,
   historyName,
+  interimHintName,
   isPartialName,
   joinPath,
   listByZxid,
@@ -121,7 +122,7 @@ function adoptFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: s
  * @throws {DiskError}
  */
 export function* removeLeftovers(dirs: DataDirs): DiskWork {
-  const own = [syncMarkerName, zxidSeenName, historyName, historyCopyName];
+  const own = [syncMarkerName, zxidSeenName, historyName, historyCopyName, interimHintName];
   const names = (yield* fileCall({ op: "list", path: dirs.snapshots })).filter((name) => own.includes(name));
   for (const name of names) yield { op: "remove", path: joinPath(dirs.snapshots, name) };
   if (names.length > 0) yield fsyncDirectoryCall(dirs.snapshots);

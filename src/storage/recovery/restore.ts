@@ -23,6 +23,7 @@ import { RecoveryError } from "../errors.ts";
 import {
   historyCopyName,
   historyName,
+  interimHintName,
   joinPath,
   listByZxid,
   listCopies,
@@ -75,7 +76,9 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
   const zxid = findNewestRecordedZxid(readLogEnd(disk, dirs), marker, collectEvidence(small, dirs));
   const epochs = dated.flatMap(({ files }) => files.map(({ zxid }) => epochOf(zxid)));
   return {
-    files: files.length === 0 ? [] : [...existing([historyName, historyCopyName, syncMarkerName]), ...files],
+    files: files.length === 0
+      ? []
+      : [...existing([historyName, historyCopyName, syncMarkerName, interimHintName]), ...files],
     epoch: Math.max(epochOf(zxid), current.epoch ?? 0, accepted.epoch ?? 0, ...epochs),
     zxid,
     history: judgeHistory(small, zxid).stored.history,

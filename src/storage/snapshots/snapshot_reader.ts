@@ -73,7 +73,8 @@ export function* listCompleteSnapshotsInSteps(directory: string): ReadWork<Dated
     try {
       if (yield* looksComplete(snapshot)) whole.push(snapshot);
     } catch (error) {
-      if (!isUnusable(error)) throw error;
+      // A running server may have removed the file since the listing.
+      if (!isUnusable(error) && (error as DiskError).code !== "ENOENT") throw error;
     }
   }
   return whole;

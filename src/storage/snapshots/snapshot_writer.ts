@@ -65,8 +65,9 @@ export class SnapshotWriter {
     return this.#file.length;
   }
 
-  start(): void {
-    this.#run(this.#file.write(), this.#makeChunk);
+  /** @param first Work that must succeed before the file is created. */
+  start(first: DiskWork | null = null): void {
+    this.#run(first, () => this.#run(this.#file.write(), this.#makeChunk));
   }
 
   /** Stops writing, and removes the unfinished file. `onEnd` is not called. */
@@ -130,7 +131,7 @@ export class SnapshotWriter {
     });
   };
 
-  #run(work: DiskWork, step: () => void): void {
+  #run(work: DiskWork | null, step: () => void): void {
     this.#queue.add(work, (error) => this.#continueWith(error as DiskError | null, step));
   }
 

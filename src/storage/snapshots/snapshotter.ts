@@ -5,9 +5,10 @@ import type { PurgeConfig } from "../../config/server_config.ts";
 import type { DiskError } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
-import { DiskQueue, type DiskWork, runLater } from "../disk_work.ts";
+import { attempt, DiskQueue, type DiskWork, fileCall, runLater } from "../disk_work.ts";
 import { type Compression, joinPath, snapshotName } from "../file_names.ts";
 import { computeFirstPurgeDelay } from "./first_purge.ts";
+import { removeHintFor, replaceInterimSnapshot } from "./interim_snapshots.ts";
 import { purgeFiles, type PurgeRules } from "./purge.ts";
 import { SnapshotExport } from "./snapshot_export.ts";
 import { ReceivedSnapshot, type ReceivedSnapshotOptions } from "./received_snapshot.ts";
@@ -28,6 +29,8 @@ export interface SnapshotterOptions extends DataFiles {
   /** See SnapshotWriterOptions. */
   schedule(work: () => void): void;
   whenLogged?(done: (error: DiskError | null) => void): void;
+  /** Runs before a snapshot begins. If it fails, so does the snapshot. */
+  prepare(): DiskWork;
   /** Called for each snapshot that is complete and durable. */
   onWritten?(snapshot: LastSnapshot): void;
 }
@@ -39,30 +42,27 @@ export interface LastSnapshot {
   readonly timeMs: number;
 }
 
-/** What a start has read in addition to its snapshot. */
-export interface Replay {
-  readonly txnsReplayed: number;
-  /** Number of logs that begin after the snapshot. */
-  readonly logsSinceSnapshot: number;
-}
-
-/**
- * A start takes a snapshot if this many logs have begun since the last. Common purge scripts keep the newest
- * ten logs, and the log in which the snapshot's zxid lies is needed, too.
- */
-const logsPerSnapshot = 8;
+/** The pause after a failed snapshot doubles from the first of these values to the second, in ms. */
+const pauseMsMin = 10_000;
+const pauseMsMax = 600_000;
 
 /** Takes snapshots in the background, one at a time, and purges old files. */
 export class Snapshotter {
   readonly #options: SnapshotterOptions & ReceivedSnapshotOptions;
   readonly #purges: DiskQueue;
   #isPurgeWanted = false;
-  /** Why the last snapshot could not be written; null if it was written, or was that of a start. */
+  #isPurging = false;
+  /** Why the last snapshot could not be written; null if it was written. */
   error: DiskError | null = null;
   /** The newest complete snapshot since the start; undefined before the first. */
   last: LastSnapshot | undefined;
   #writing: { readonly writer: SnapshotWriter; onEnd(path: string | null): void } | null = null;
   #export: SnapshotExport | null = null;
+  /** See {@link isDue}. In monotonic ms. */
+  #dueMs = Infinity;
+  #pauseMs = pauseMsMin;
+  /** True if the snapshot that is due is an interim one: see `interim_snapshots.ts`. */
+  #isInterim = false;
 
   constructor(options: SnapshotterOptions) {
     this.#options = { ...options, directory: options.dirs.snapshots, queue: new DiskQueue(options.disk) };
@@ -72,6 +72,11 @@ export class Snapshotter {
   /** True while a snapshot of {@link take} is being written. */
   get isWriting(): boolean {
     return this.#writing !== null;
+  }
+
+  /** True if the snapshot of the start is still to be written, or the pause after a failed one has ended. */
+  get isDue(): boolean {
+    return this.#dueMs <= this.#options.clock.monotonicMs();
   }
 
   /** Writes a whole snapshot in one go. A new database needs one before its first txn. @throws {DiskError} */
@@ -119,7 +124,24 @@ export class Snapshotter {
    * Begins a snapshot, unless one is being written or there is no data to be trusted.
    * @param onEnd Called with its path and length, or null if none was written.
    */
-  take(onEnd: (path: string | null, bytes?: number) => void = () => {}): void {
+  take(onEnd?: (path: string | null, bytes?: number) => void): void {
+    this.#isInterim &&= this.isWriting;
+    this.#begin(onEnd);
+  }
+
+  /** Begins the snapshot of a start that has replayed txns. Scripts rely on it, as Apache writes one. */
+  takeAfterReplay(isInterim: boolean): void {
+    this.#isInterim = isInterim;
+    this.#dueMs = 0;
+    this.#begin();
+  }
+
+  /** Begins the snapshot that {@link isDue}. */
+  retry(): void {
+    this.#begin();
+  }
+
+  #begin(onEnd: (path: string | null, bytes?: number) => void = () => {}): void {
     const { logger, clock, metrics, tree } = this.#options;
     if (tree.lastProcessedZxid === untrustedZxid) return onEnd(null);
     if (this.#writing !== null) {
@@ -131,36 +153,46 @@ export class Snapshotter {
     const beganMs = clock.monotonicMs();
     const writer = new SnapshotWriter(this.#options, (error) => {
       this.#writing = null;
-      this.error = error;
       const { zxid, path: file } = writer;
       if (error !== null) {
-        logger.error(
-          "A snapshot could not be written; the server will try again when the next one is due, and no log is purged",
-          { error: error.code, file },
-        );
+        this.error = error;
+        this.#dueMs = clock.monotonicMs() + this.#pauseMs;
+        logger.error("A snapshot could not be written; the server will try again, and no log is purged", {
+          error: error.code,
+          file: error.path,
+          pauseMs: this.#pauseMs,
+        });
+        this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMsMax);
         return onEnd(null);
       }
       const ms = Math.round(clock.monotonicMs() - beganMs);
       metrics.snapshotTime.record(ms);
       this.#onWritten(zxid);
       logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
+      if (this.#isInterim) this.#options.queue.add(this.#replaceInterim(this.last!));
       onEnd(file, writer.length);
     }, this.#options.queue);
     this.#writing = { writer, onEnd };
-    writer.start();
+    writer.start(this.#prepare(writer.path));
   }
 
-  /**
-   * Begins a snapshot if the server replayed many txns or many logs at its start. Txns since the last
-   * snapshot are counted only from the start on, and each start begins a log. So without this, a server that
-   * restarts often would need more and more of both.
-   *
-   * Apache writes a snapshot at every start. Then a purge would leave only the history of three starts.
-   */
-  takeAfterReplay({ txnsReplayed, logsSinceSnapshot }: Replay, snapCount: number): void {
-    if (txnsReplayed < snapCount / 2 && logsSinceSnapshot < logsPerSnapshot) return;
-    // A failure is only logged. The error would last until the next snapshot, which may be months away.
-    this.take(() => this.error = null);
+  *#prepare(path: string): DiskWork {
+    yield* this.#options.prepare();
+    // A snapshot that replaces another takes its place for good.
+    if (this.#isInterim && (yield* fileCall({ op: "exists", path }))) this.#isInterim = false;
+    yield* attempt(removeHintFor(path));
+  }
+
+  /** No purge runs meanwhile: it would count both interim snapshots among those that it keeps. */
+  *#replaceInterim(snapshot: LastSnapshot): DiskWork {
+    const error = yield* attempt(this.#purges.addAndWait(replaceInterimSnapshot(snapshot)));
+    if (error === null) return;
+    this.#options.logger.warn("The snapshot of a start stays until it is purged", { error: error.message });
+  }
+
+  /** Called if the next start would not find the snapshot that this server has written last. */
+  onLastRemoved(): void {
+    if (this.error === null) this.#dueMs = 0;
   }
 
   /** Aborts any snapshot that is being written or sent, and any running purge. */
@@ -182,6 +214,7 @@ export class Snapshotter {
   #onWritten(zxid: Zxid): void {
     const { clock, directory, compression, onWritten } = this.#options;
     this.last = { zxid, path: joinPath(directory, snapshotName(zxid, compression)), timeMs: clock.wallMs() };
+    [this.error, this.#dueMs, this.#pauseMs] = [null, Infinity, pauseMsMin];
     onWritten?.(this.last);
   }
 
@@ -193,9 +226,10 @@ export class Snapshotter {
 
   /** Begins to remove files that no kept snapshot needs, unless the last purge is still running. */
   purge(config: PurgeConfig): void {
-    if (this.#purges.isBusy) return;
-    this.#isPurgeWanted = true;
+    if (this.#isPurging) return;
+    this.#isPurging = this.#isPurgeWanted = true;
     this.#purges.add(this.#purge(config), (error) => {
+      this.#isPurging = false;
       if (error !== null) {
         this.#options.logger.error("Old files could not be removed", { error: error.message });
       }

@@ -168,6 +168,30 @@ test.skipIf(whyNot !== undefined)(
   },
 );
 
+test.skipIf(whyNot !== undefined)(
+  "a start without room for its snapshot says so until there is room",
+  async () => {
+    const dataDir = join(mountPoint, "snapshots");
+    const flags = ["--set", `dataLogDir=${makeTempDir()}`, "--four-letter-words", "*"];
+    const first = await startServer({ cfg: null, dataDir, flags });
+    await (await WireSession.open(first)).close();
+    await first.stop();
+    const ballast = fillDisk();
+    const server = await startServer({ cfg: null, dataDir, flags });
+    const hasError = async () => (await fourLetterWord(server, "mntr")).includes("zk_disk_error\t1");
+    await until("the alarm", hasError);
+    const { out, code } = await runZoon(["doctor", "-s", `${server.host}:${server.port}`]);
+    expect([code, out]).toEqual([2, expect.stringContaining("it cannot write a snapshot")]);
+    expect(out).not.toContain("writes fail");
+    const session = await WireSession.open(server);
+    expect((await session.create("/works")).name).toBe("OK");
+    rmSync(ballast);
+    await until("the end of the alarm", async () => !await hasError());
+    await session.close();
+    await server.stop();
+  },
+);
+
 test.skipIf(whyNot !== undefined)("a backup for which there is no room leaves no file", async () => {
   const dataDir = join(mountPoint, "data");
   const ballast = fillDisk();

@@ -127,6 +127,9 @@ test("srvr of a read-only server says so after the version", () => {
 });
 
 test("srvr of a server whose disk is full says so after the version", () => {
+  expect(ask("srvr", statusOf({ snapshotError: { code: "ENOSPC", path: "/data" } }))).toContain(
+    "UTC\nDisk error: ENOSPC; no snapshot can be written\nLatency",
+  );
   expect(ask("srvr", statusOf({ diskError: { code: "ENOSPC", path: "/data" } }))).toContain(
     "UTC\nDisk error: ENOSPC; serving only reads of open sessions\nLatency",
   );

@@ -50,6 +50,11 @@ describe("mntr", () => {
     expect([well.get("zk_disk_error"), well.get("zk_disk_error_code")]).toEqual(["0", undefined]);
     const full = valuesOf(mntr(statusOf({ diskError: { code: "ENOSPC", path: "/var/d/version-2/log.1" } })));
     expect([full.get("zk_disk_error"), full.get("zk_disk_error_code")]).toEqual(["1", "ENOSPC"]);
+    const error = { code: "ENOSPC", path: "/var/d" } as const;
+    const snapshots = valuesOf(mntr(statusOf({ snapshotError: error })));
+    expect(["", "_code", "_only"].map((end) => snapshots.get(`zk_disk_error${end}`)))
+      .toEqual(["1", "ENOSPC", "snapshots"]);
+    expect(mntr(statusOf({ snapshotError: error, diskError: error }))).not.toContain("disk_error_only");
   });
 
   test.each([[true, "1"], [false, "0"]])(

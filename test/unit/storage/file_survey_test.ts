@@ -10,7 +10,7 @@ test("the figures follow the files within a second after a txn, and within ten o
   let zxid = 0;
   const survey = new FileSurvey({ disk, dirs, logger: silentLogger }, () => zxid, {
     *look() {},
-    hasMissing: false,
+    hasWork: false,
   });
   const logBytesAt = (second: number) => {
     disk.put(`${dirs.logs}/log.5`, new Uint8Array(second));

@@ -105,6 +105,7 @@ class Server {
 }
 
 const noSnapshot = "No snapshot is left";
+const failed = "A snapshot could not be written";
 const foreign = "The data directory has txns that this server did not write";
 
 describe("a deleted file is named, and no txn is lost", () => {
@@ -168,21 +169,41 @@ describe("after a regular snapshot has failed", () => {
   function failSnapshot(): Server {
     const server = new Server().write("1.1");
     server.disk.fault = ({ path }) => path.endsWith(".partial") ? "ENOSPC" : null;
-    expect(server.takeSnapshot().scan()).toEqual(["A snapshot could not be written"]);
+    expect(server.takeSnapshot().scan(0)).toEqual([failed]);
     server.disk.fault = null;
     return server;
   }
 
   test("the error is reported while writes work, until a snapshot is written", () => {
     const server = failSnapshot().write("1.2");
-    expect([server.scan(), server.database.diskError?.code]).toEqual([[], "ENOSPC"]);
-    expect(server.takeSnapshot().database.diskError).toBeNull();
+    expect([server.scan(9000), server.database.snapshots.error?.code]).toEqual([[], "ENOSPC"]);
+    expect(server.database.diskError).toBeNull();
+    expect([server.scan(1000), server.database.snapshots.error]).toEqual([[], null]);
+    expect(server.files).toContain("snapshot.100000002");
+  });
+
+  test("the pause before a retry doubles up to 10 minutes, and a success resets it", () => {
+    const server = failSnapshot();
+    const fault: typeof server.disk.fault = ({ path }) => path.endsWith(".partial") ? "ENOSPC" : null;
+    server.disk.fault = fault;
+    for (const seconds of [10, 20, 40, 80, 160, 320, 600, 600]) {
+      expect([server.scan(seconds * 1000 - 1000), server.scan(1000)]).toEqual([[], [failed]]);
+    }
+    server.disk.fault = null;
+    server.takeSnapshot().disk.fault = fault;
+    expect(server.takeSnapshot().scan(10_000)).toEqual([failed, failed]);
+  });
+
+  test("a retry does not undo a wipe", () => {
+    const server = failSnapshot().remove(/./);
+    expect(server.scan()).toEqual(["snapshot.0", "log.100000001", noSnapshot]);
+    expect([server.scan(50_000), server.files]).toEqual([[], []]);
   });
 
   test("a deleted log is repaired without a pause", () => {
-    const server = failSnapshot().remove(/^log/);
-    expect(server.scan()).toEqual(["log.100000001", "repaired"]);
-    expect(server.cutPower()).toBe("1.1");
+    const server = failSnapshot().write("1.2").remove(/^log/);
+    expect(server.scan(1000)).toEqual(["log.100000001", "repaired"]);
+    expect(server.cutPower()).toBe("1.2");
   });
 });
 
@@ -232,7 +253,7 @@ describe("the snapshot waits", () => {
   test("a minute after it has failed. A deleted log is closed meanwhile", () => {
     const server = new Server().write("1.1").remove(/^log/);
     server.disk.fault = ({ path }) => path.endsWith(".partial") ? "ENOSPC" : null;
-    expect(server.scan()).toEqual(["log.100000001", "A snapshot could not be written"]);
+    expect(server.scan()).toEqual(["log.100000001", failed]);
     server.disk.fault = null;
     expect(server.write("1.2").remove(/^log/).scan(59_000)).toEqual(["log.100000002"]);
     expect([server.files, server.disk.openFiles]).toEqual([["snapshot.0"], 0]);

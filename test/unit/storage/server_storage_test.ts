@@ -56,44 +56,55 @@ describe("a server that starts", () => {
     expect(disk.openFiles).toBe(0);
   });
 
-  test("takes a snapshot in the background if it replayed half of snapCount, and none for less", async () => {
-    const some = await usedDisk(9);
-    expect(viewOf(await start(some, ["snapCount=20"])).lastZxid).toBe(9);
-    expect(some.laterCount).toBe(0);
-    const many = await usedDisk(10);
-    const server = await start(many, ["snapCount=20"]);
-    expect(many.laterCount).toBe(1);
-    many.settle();
-    expect(namesIn(many)).toEqual(["log.1", "snapshot.0", "snapshot.a"]);
-    await stopOn(many, server);
-    const again = await start(many, ["snapCount=20"]);
-    expect(viewOf(again).lastZxid).toBe(10);
-    expect(many.laterCount).toBe(0);
+  test("takes a snapshot in the background if it replayed a txn, and else none", async () => {
+    const disk = await usedDisk(1);
+    const server = await start(disk);
+    expect([viewOf(server).lastZxid, disk.laterCount]).toEqual([1, 1]);
+    disk.settle();
+    expect(namesIn(disk)).toEqual([".zoon.interim", "log.1", "snapshot.0", "snapshot.1"]);
+    await stopOn(disk, server);
+    expect([viewOf(await start(disk)).lastZxid, disk.laterCount]).toEqual([1, 0]);
   });
 
-  test("takes a snapshot if eight logs have begun since the last, so that the newest ten logs suffice", async () => {
+  test.each([
+    [9, "snapCount=20", true],
+    [10, "snapCount=20", false],
+    [1, "autopurge.purgeInterval=0", false],
+  ])("replays %d txns with %s. Its snapshot is an interim one: %p", async (txns, setting, isInterim) => {
+    const disk = await usedDisk(txns);
+    await start(disk, [setting]);
+    disk.settle();
+    expect(namesIn(disk)).toContain(snapshotName(txns));
+    expect(namesIn(disk).includes(".zoon.interim")).toBe(isInterim);
+  });
+
+  test("needs only the newest snapshot and the newest log", async () => {
     const disk = await usedDisk(1);
-    const snapshotsAt: number[] = [];
-    for (let zxid = 1; zxid <= 20; zxid++) {
+    for (let zxid = 1; zxid <= 4; zxid++) {
       disk.put(`/data/version-2/${logName(zxid)}`, join(logHeader, record(entryFor(zxid))));
-      if (zxid > 10) disk.remove(`/data/version-2/${logName(zxid - 10)}`);
+      if (zxid > 1) {
+        for (const name of [logName(zxid - 1), snapshotName(zxid - 2)]) {
+          disk.lose(`/data/version-2/${name}`);
+        }
+      }
       const server = await start(disk);
       expect(viewOf(server).lastZxid).toBe(zxid);
       disk.settle();
-      if (namesIn(disk).includes(snapshotName(zxid))) snapshotsAt.push(zxid);
       await stopOn(disk, server);
     }
-    expect(snapshotsAt).toEqual([8, 16]);
   });
 
-  test("only logs a failure of that snapshot: the next may be months away", async () => {
-    const disk = await usedDisk(10);
-    const logger = new RecordedLogger();
-    disk.fault = ({ path }) => path.endsWith(".partial") ? "ENOSPC" : null;
-    const server = await start(disk, ["snapCount=20"], undefined, { logger });
+  test("reports a failure of that snapshot until a retry has written it", async () => {
+    const disk = await usedDisk(1);
+    const clock = new ManualClock();
+    disk.fault = ({ path }) => path.includes(".snapshot.") ? "ENOSPC" : null;
+    const server = await start(disk, [], undefined, { clock });
     disk.settle();
-    expect(logger.lines).toEqual([expect.stringContaining("A snapshot could not be written")]);
-    expect(viewOf(server).diskError).toBeUndefined();
+    expect(viewOf(server)).toMatchObject({ diskError: undefined, snapshotError: { code: "ENOSPC" } });
+    disk.fault = null;
+    for (const untilMs = clock.nowMs + 12_000; clock.fireNext(untilMs);) disk.settle();
+    expect(viewOf(server).snapshotError).toBeUndefined();
+    expect(namesIn(disk)).toEqual([".zoon.interim", "log.1", "snapshot.0", "snapshot.1"]);
     await stopOn(disk, server);
   });
 
@@ -146,7 +157,13 @@ describe("a server that starts", () => {
       runTo(startMs + 3_590_000);
       expect(namesIn(disk)).toContain("snapshot.0");
       runTo(startMs + 3_610_000);
-      expect(namesIn(disk)).toEqual(["log.1", "snapshot.3", "snapshot.5", "snapshot.7"]);
+      expect(namesIn(disk)).toEqual([
+        ".snapshot.9.partial",
+        "log.1",
+        "snapshot.3",
+        "snapshot.5",
+        "snapshot.7",
+      ]);
       expect(logger.infos.at(-1)).toBe("Old snapshots and txn logs removed");
       await stopOn(disk, server);
     },

@@ -131,7 +131,7 @@ function explainSrvrReply(answer: string): string {
   if (saysNotServing(answer)) {
     return "is up but serves no clients: it has no quorum, or is still starting";
   }
-  const diskError = /^Disk error: (\w+)/m.exec(answer)?.[1];
+  const diskError = /^Disk error: (\w+); serving only/m.exec(answer)?.[1];
   if (diskError !== undefined) {
     return `is up but opens no new sessions, because ${describeDiskError(diskError)}`;
   }
