@@ -491,7 +491,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     if (this.isObserving || !this.members.mayLead(this.options.self)) {
       return "this server is not allowed to lead";
     }
-    return learner.askForLeadership() ? null : "the leader does not run Zoon 0.2 or later";
+    return learner.askForLeadership() ? null : "the leader does not run Zoon";
   }
 
   onLeadershipAsked(follower: ServerId): void {
