@@ -136,21 +136,20 @@ export const commands: readonly Mutation[] = [
   }),
   ...listMutations("cli/coordinate/watch/run.ts", "test/unit/cli/coordinate/watch_test.ts", {
     "each change during a run starts the command": [
-      "if (this.#command.length > 0) this.#pending.length = 0;",
-      "",
+      "this.#command.length === 0 ? change :",
+      "true ? change :",
     ],
-    "watch without a command drops events": [
-      "if (this.#command.length > 0) this.#pending.length = 0;",
-      "this.#pending.length = 0;",
-    ],
+    "watch without a command drops events": ["this.#command.length === 0 ? change :", ""],
+    "watch --data runs its command for one of several znodes": ['? change.path : ""', '? "" : ""'],
+    "watch --once ends at each reconnect": ["this.#stateAtStart = await this.#readState();", ""],
     "runs of the command overlap": ["if (!this.#isRunning) this.#runPending()", "this.#runPending()"],
     "--timeout does not wait for the command": [
       "if (this.#isRunning || this.#hasEnded) return;",
       "if (this.#hasEnded) return;",
     ],
     "watch sets no watch in its second session": [
-      "await this.#addWatch();\n      this.#onChange",
-      "this.#onChange",
+      "await this.#addWatch();\n",
+      "",
     ],
   }),
 ];

@@ -14,7 +14,7 @@ else that of the command.
 
 Examples:
   $ zoon watch -r /config
-  $ zoon watch /config/nginx --data -- sh -c 'cat > /etc/nginx/nginx.conf && nginx -s reload'
+  $ zoon watch /config/nginx --data -- sh -c 'if $ZOON_EXISTS; then cat > /etc/nginx/nginx.conf && nginx -s reload; fi'
   $ zoon watch --once --timeout 30s /ready && echo go`;
 
 /** `zoon watch`: prints the events of a znode or subtree, or runs a command for them. */

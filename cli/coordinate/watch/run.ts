@@ -1,8 +1,10 @@
 import {
   type AddWatchMode,
   ConnectionLossError,
+  NoAuthError,
   NoNodeError,
   SessionExpiredError,
+  type Stat,
   type WatchEvent,
   ZkError,
   type ZooKeeper,
@@ -43,6 +45,9 @@ interface Change {
   readonly zxid: number;
 }
 
+/** Null if the znode is missing. */
+type ZnodeState = Stat | null | "unreadable";
+
 /**
  * Watches a znode until a signal, the timeout, the first event with `--once`, or a command that fails.
  *
@@ -63,8 +68,10 @@ class Watch {
   readonly #end = Promise.withResolvers<number>();
   #client: ZooKeeper | null = null;
   #child: ChildCommand | null = null;
-  /** Changes that have not been handled yet. If a command is given, it runs only for the newest change. */
-  readonly #pending: Change[] = [];
+  /** Changes that have not been handled yet, oldest first. A change replaces an older one with its key. */
+  readonly #pending = new Map<Change | string, Change>();
+  /** With `--once`: the znode as it was at the start. Undefined if each reconnect counts as a change. */
+  #stateAtStart: ZnodeState | undefined;
   #isRunning = false;
   #isStopping = false;
   #hasEnded = false;
@@ -85,7 +92,7 @@ class Watch {
     if (typeof opened === "number") process.exit(opened);
     this.#useClient(opened);
     try {
-      const stopped = await Promise.race([this.#addWatch(), this.#end.promise]);
+      const stopped = await Promise.race([this.#addWatch({ isFirst: true }), this.#end.promise]);
       if (typeof stopped === "number") return stopped;
       if (this.#flags.initial === true) this.#onChange({ event: "Initial", path: this.#path, zxid: -1 });
       return await this.#end.promise;
@@ -119,9 +126,12 @@ class Watch {
     });
   }
 
-  async #addWatch(): Promise<void> {
+  async #addWatch({ isFirst = false } = {}): Promise<void> {
     const mode: AddWatchMode = this.#flags.recursive === true ? "persistentRecursive" : "persistent";
     try {
+      if (isFirst && this.#flags.once === true && this.#flags.recursive !== true) {
+        this.#stateAtStart = await this.#readState();
+      }
       await this.#client?.addWatch(this.#path, mode, (event) => this.#onEvent(event));
     } catch (error) {
       if (!(error instanceof ZkError)) throw error;
@@ -135,7 +145,7 @@ class Watch {
       writeErr("zoon: the session has expired; connecting again\n");
       this.#useClient(await reopenSessionFromFlags(this.#flags));
       await this.#addWatch();
-      this.#onChange({ event: "Reconnected", path: this.#path, zxid: -1 });
+      await this.#onReconnect({ event: "Reconnected", path: this.#path, zxid: -1 });
     } catch (error) {
       this.#end.reject(error);
     }
@@ -144,25 +154,53 @@ class Watch {
   #onEvent({ type, path, state, zxid }: WatchEvent): void {
     if (type !== "None") this.#onChange({ event: type, path, zxid });
     else if (state === "connected" || state === "connectedReadOnly") {
-      this.#onChange({ event: "Reconnected", path, zxid });
+      this.#onReconnect({ event: "Reconnected", path, zxid }).catch((error) => this.#end.reject(error));
+    }
+  }
+
+  /** Events may have been missed. But `watch --once … && next` must not go on if nothing has changed. */
+  async #onReconnect(change: Change): Promise<void> {
+    try {
+      if (this.#stateAtStart !== undefined && Bun.deepEquals(this.#stateAtStart, await this.#readState())) {
+        return;
+      }
+    } catch (error) {
+      // Another reconnect follows.
+      if (isConnectionLost(error)) return;
+      throw error;
+    }
+    this.#onChange(change);
+  }
+
+  async #readState(): Promise<ZnodeState> {
+    try {
+      return await this.#client!.exists(this.#path);
+    } catch (error) {
+      if (error instanceof NoAuthError) return "unreadable";
+      throw error;
     }
   }
 
   #onChange(change: Change): void {
     if (this.#hasEnded) return;
     this.#hasSeenChange = true;
-    if (this.#command.length > 0) this.#pending.length = 0;
-    this.#pending.push(change);
+    this.#stateAtStart = undefined;
+    // Each change is printed. A command runs once for all changes, or with `--data` once for each znode.
+    const key = this.#command.length === 0 ? change : this.#flags.data === true ? change.path : "";
+    this.#pending.delete(key);
+    this.#pending.set(key, change);
     if (!this.#isRunning) this.#runPending().catch((error) => this.#end.reject(error));
   }
 
   async #runPending(): Promise<void> {
     this.#isRunning = true;
-    while (this.#pending.length > 0 && !this.#hasEnded) {
-      const exitCode = await this.#handle(this.#pending.shift()!);
+    for (const [key, change] of this.#pending) {
+      if (this.#hasEnded) break;
+      this.#pending.delete(key);
+      const exitCode = await this.#handle(change);
       if (exitCode === null && !this.#isStopping) {
         // The change does not count as seen yet, in case no server answers before `--timeout`.
-        this.#hasSeenChange = this.#pending.length > 0;
+        this.#hasSeenChange = this.#pending.size > 0;
         continue;
       }
       const isFailure = exitCode !== 0 && this.#flags.keepGoing !== true;
@@ -190,8 +228,7 @@ class Watch {
       if (!(error instanceof ZkError)) throw error;
       const skipped = hasCommand ? "the command was not run, because " : "";
       writeErr(`zoon: ${skipped}${showText(path)} cannot be read: ${error.reason}\n`);
-      const isLost = error instanceof ConnectionLossError || error instanceof SessionExpiredError;
-      return isLost ? null : ExitCode.failed;
+      return isConnectionLost(error) ? null : ExitCode.failed;
     }
     if (data === null && event === "Initial") {
       writeErr(
@@ -233,6 +270,10 @@ class Watch {
     this.#child = null;
     return exitCode;
   }
+}
+
+function isConnectionLost(error: unknown): boolean {
+  return error instanceof ConnectionLossError || error instanceof SessionExpiredError;
 }
 
 function formatLine({ event, path }: Change, data?: Uint8Array | null): string {

@@ -1,9 +1,12 @@
 /** `zoon watch` as a process. What depends on the order of events is in unit/cli/coordinate/. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { type RunningProcess, runProcess, startProcess } from "../../../kit/process.ts";
 import { startProxy } from "../../../kit/proxy.ts";
+import { makeTempDir } from "../../../kit/temporary.ts";
 import { runZoon, zoonBinary } from "../../../kit/zoon.ts";
 import { type TestServer, testServer } from "../../shell_harness.ts";
 
@@ -114,6 +117,19 @@ describe("zoon watch", () => {
   test("fails at its timeout if it never could read the data of a change", async () => {
     const end = await watchAcrossCut(false, "/unread", "--timeout", "3s");
     expect(end).toMatchObject({ code: 124, out: "" });
+  });
+
+  test("the example in the help keeps its file if the znode is deleted", async () => {
+    const help = (await runZoon("watch --help")).out.replace(/\\\n +/g, "");
+    const script = /sh -c\s+'(.*?)'/s.exec(help)![1].replace("/etc/nginx/", "").replace("nginx -s", "echo");
+    const cwd = makeTempDir();
+    const run = () =>
+      runProcess(words("/nginx", "--initial", "--once", "--data", "--", "sh", "-c", script), { cwd });
+    await zk.create("/nginx", "kept");
+    expect(await run()).toMatchObject({ code: 0, out: "reload\n" });
+    await zk.delete("/nginx");
+    expect(await run()).toMatchObject({ code: 0, out: "" });
+    expect(readFileSync(join(cwd, "nginx.conf"), "utf8")).toBe("kept");
   });
 
   test("passes signals on to the command and ends after it", async () => {

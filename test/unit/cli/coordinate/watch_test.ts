@@ -218,3 +218,34 @@ test("after its session has expired it says Reconnected, and watches again", asy
   await settle();
   expect(printed.out).toBe("Reconnected /a\nNodeDataChanged /a\n");
 });
+
+test("with -r --data, the command runs for the newest change of each znode", async () => {
+  const { zk, runs, endRun } = await watch({ recursive: true, data: true });
+  await zk.multi().create("/a/x", "1").create("/a/y", "2").create("/a/z", "3").setData("/a/y", "4").commit();
+  await settle();
+  for (let left = 4; left > 0; left--) await endRun();
+  expect(runs.map(({ env, input }) => `${env.ZOON_PATH} ${input}`)).toEqual(["/a/x 1", "/a/z 3", "/a/y 4"]);
+});
+
+test.each(
+  [[{}, false, undefined], [{}, true, 0], [{ recursive: true }, false, 0]] as const,
+)(
+  "with --once %j and a change during the outage: %p, the exit code after a reconnect is %p",
+  async (flags, isChanged, code) => {
+    const watching = await watch({ ...flags, once: true }, []);
+    const { server } = watching;
+    const reopening = Promise.withResolvers<void>();
+    spyOn(sessions, "reopenSessionFromFlags").mockImplementation(() =>
+      reopening.promise.then(() => server.connect())
+    );
+    server.clock.nowMs += 600_000;
+    server.hub.tick();
+    server.settle();
+    await settle();
+    if (isChanged) await (await server.connect()).setData("/a", "1");
+    reopening.resolve();
+    await settle();
+    await settle();
+    expect([watching.code, watching.printed.out]).toEqual([code, code === 0 ? "Reconnected /a\n" : ""]);
+  },
+);
