@@ -108,6 +108,8 @@ export function connectSecurely(
   const name = dropFinalDot(serverName);
   const socket: TLSSocket = tlsModule().connect({
     ...makeDialOptions(host, port),
+    // By default NODE_TLS_REJECT_UNAUTHORIZED=0, which may be set for another tool, would turn the check off.
+    ...(ca === undefined ? {} : { rejectUnauthorized: true }),
     ...identity,
     cert: tidyPemIfString(cert),
     key: prepareKey(key, identity.passphrase),

@@ -21,7 +21,6 @@ import {
 } from "./apache_client_settings.ts";
 import { wrongUsage } from "../errors.ts";
 import { decodeNamedFile, readNamedFile } from "../files/read_named_file.ts";
-import { warnOnce } from "../output.ts";
 import { passwordVariable, tlsVariables } from "./tls_flags.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -161,10 +160,8 @@ function findTlsFiles(environment: Environment): Files | undefined {
 function asksForTls(text = ""): boolean {
   const word = text.trim().replace(/^(["'])(.*)\1$/, "$2");
   if (/^(?:true|t|1|yes|y|on|enabled?|required?)$/i.test(word)) return true;
-  if (!/^(?:false|f|0|no|n|off|disabled?|)$/i.test(word)) {
-    warnOnce(`${tlsVariables.tls} has an unknown value, so it does not turn on TLS; write true or false`);
-  }
-  return false;
+  if (/^(?:false|f|0|no|n|off|disabled?|)$/i.test(word)) return false;
+  throw wrongUsage(`${tlsVariables.tls} has an unknown value: write true or false`);
 }
 
 /**
@@ -252,7 +249,7 @@ export function toBunTlsOptions({ ca, serverName, ...identity }: TlsOptions, hos
     ...identity,
     // Bun's types lack these options. The first makes each trusted certificate a trust anchor.
     ...{ allowPartialTrustChain: true, ecdhCurve: offeredCurves },
-    ...(ca === undefined ? {} : { ca: typeof ca === "string" ? ca : [...ca] }),
+    ...(ca === undefined ? {} : { ca: typeof ca === "string" ? ca : [...ca], rejectUnauthorized: true }),
     serverName: toServerName(serverName ?? host),
   };
 }

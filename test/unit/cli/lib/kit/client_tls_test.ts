@@ -120,7 +120,7 @@ test("a variable may hold PEM itself, and no message repeats it", () => {
     .toThrow(/^the PEM text in the variable cannot be used: the password of its key is wrong or missing$/);
 });
 
-test("ZOON_TLS takes the usual words for on and off, and warns of others", () => {
+test("ZOON_TLS takes the usual words for on and off, and refuses others", () => {
   using printed = collectPrinted();
   for (const ZOON_TLS of ["on", "ON", "true\r", " 1", '"true"', "y", "enabled"]) {
     expect(loadTlsOptions({ ZOON_TLS })).toEqual({});
@@ -129,8 +129,9 @@ test("ZOON_TLS takes the usual words for on and off, and warns of others", () =>
     expect(loadTlsOptions({ ZOON_TLS })).toBeUndefined();
   }
   expect(printed.err).toBe("");
-  expect(loadTlsOptions({ ZOON_TLS: "ture" })).toBeUndefined();
-  expect(printed.err).toContain("ZOON_TLS has an unknown value");
+  for (const ZOON_TLS of ["ture", "verify-full"]) {
+    expect(() => loadTlsOptions({ ZOON_TLS })).toThrow("ZOON_TLS has an unknown value: write true or false");
+  }
 });
 
 test("TLS by the settings of Apache's client warns of those that it ignores", () => {
