@@ -3,13 +3,16 @@ import { type Membership, normalizeHost } from "../quorum/membership.ts";
 import type { ConfigProblem } from "./config_error.ts";
 import type { ConfigInput } from "./config_input.ts";
 import type { ConfigEntry } from "./entries.ts";
+import { findMistake } from "./mistakes.ts";
 
 /** Reads the lines server.N, group.N and weight.N. */
 export function readServerList(
   { serverList: { entries, version }, values, problems }: ConfigInput,
 ): Membership {
   const read = parseMemberLines(entries, { version, multiAddress: values["multiAddress.enabled"] });
-  for (const { line, rule } of read.problems) problems.push({ ...line, rule });
+  for (const { line, rule } of read.problems) {
+    problems.push({ ...line, rule: findMistake(line, { isPath: false, isWindows: undefined }) ?? rule });
+  }
   problems.push(...findDuplicateAddresses(read.membership, entries));
   return read.membership;
 }

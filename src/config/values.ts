@@ -72,6 +72,17 @@ function makeIntegerType(
   };
 }
 
+/** `expected` leaves out the bounds of 32 bits. @returns The words for the one that a value broke. */
+export function describeBrokenBound(expected: string, error: z.core.$ZodError | undefined): string {
+  const issue = error?.issues[0];
+  const [word, bound] = issue?.code === "too_big"
+    ? ["most", issue.maximum]
+    : issue?.code === "too_small" && issue.origin === "number"
+    ? ["least", issue.minimum]
+    : [];
+  return bound === undefined || expected.includes(String(bound)) ? "" : `, at ${word} ${bound}`;
+}
+
 function decodeJavaInteger(text: string): number {
   const [, sign, body] = /^([+-]?)(.*)$/.exec(text) ?? ["", "", text];
   const size = body.startsWith("#")

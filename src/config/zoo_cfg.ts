@@ -31,6 +31,7 @@ import {
 import { findMistake } from "./mistakes.ts";
 import { reportSettingsApacheIgnores } from "./only_in_zoon.ts";
 import { buildServerConfig, type ServerConfig } from "./server_config.ts";
+import { describeBrokenBound } from "./values.ts";
 
 export { ConfigError, type ConfigProblem } from "./config_error.ts";
 export { noClients } from "./server_config.ts";
@@ -166,7 +167,7 @@ function checkEntries(
       : findMistake(entry, { isPath, isWindows: sources.isWindows });
     const mistake = odd !== undefined && isPath && isExistingFileOrDataDir(value, sources) ? undefined : odd;
     const result = mistake === undefined ? row.schema().safeParse(value) : undefined;
-    const rule = mistake ?? `must be ${row.expected}`;
+    const rule = mistake ?? `must be ${row.expected}${describeBrokenBound(row.expected, result?.error)}`;
     if (result?.success) values[key] = result.data;
     else problems.push({ ...entry, value: entry.raw ?? entry.value, rule });
   }

@@ -35,11 +35,11 @@ export const diskKeys = {
     default: 1000,
     about: "start the fsync before `flushDelay` has passed if this many txns are waiting",
   }),
-  preAllocSize: defineSetting(decimalInteger({ unit: "KB" }), {
+  preAllocSize: defineSetting(decimalInteger({ max: Infinity, unit: "KB" }), {
     default: 65_536,
     about: "a transaction log is preallocated in steps of this size; 0 turns preallocation off",
   }),
-  txnLogSizeLimitInKb: defineSetting(javaInteger({ min: -1, unit: "KB" }), {
+  txnLogSizeLimitInKb: defineSetting(javaInteger({ min: -1, max: Infinity, unit: "KB" }), {
     default: -1,
     about: "maximum size of a txn log file, without its preallocated zeros; -1 is no limit",
   }),
@@ -47,7 +47,7 @@ export const diskKeys = {
     default: 100_000,
     about: "maximum number of txns between two snapshots; a value below 2 counts as 2",
   }),
-  snapSizeLimitInKb: defineSetting(javaInteger({ min: -1, unit: "KB" }), {
+  snapSizeLimitInKb: defineSetting(javaInteger({ min: -1, max: Infinity, unit: "KB" }), {
     default: 4_194_304,
     about: "maximum size of the txns between two snapshots; -1 is no limit",
   }),

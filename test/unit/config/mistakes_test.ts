@@ -99,3 +99,25 @@ describe("a right value passes", () => {
     expect(config.auth).toMatchObject({ ensembleNames: ["blue", "red"], enforcedSchemes: ["ip", "digest"] });
   });
 });
+
+describe("a line of zoo.cfg", () => {
+  const withLine = (line: string) => ({ cfg: `clientPort=1\ndataDir=/d\n${line}\n` });
+
+  test.each(["server.1=zk1:2888:3888", "server.1=zk1:2888:3888;2181", "server.1=zk1:2888:3888:observer"])(
+    "%s with a comment after it is refused for that comment",
+    (line) => expect(refusal(withLine(`${line} # this machine`))).toContain("has a comment after its value"),
+  );
+
+  test.each(["snapSizeLimitInKb", "txnLogSizeLimitInKb", "preAllocSize"])("%s may need 64 bits", (key) => {
+    expect(Object.values(load(withLine(`${key}=4294967296`)).config.storage)).toContain(2 ** 42);
+  });
+
+  test.each([
+    ["tickTime=4294967296", "must be a whole number of milliseconds, at least 1, at most 2147483647"],
+    ["snapCount=-4294967296", "must be a whole number, at least -2147483648"],
+    ["tickTime=0", "must be a whole number of milliseconds, at least 1"],
+    ["secureClientPort=65536", "must be a whole number, from 0 to 65535"],
+  ])("%s is refused with the limit that it breaks", (line, rule) => {
+    expect(refusal(withLine(line))).toBe(`zoo.cfg:3: ${line} ${rule}`);
+  });
+});
