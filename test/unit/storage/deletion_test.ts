@@ -56,3 +56,16 @@ test("an ephemeral that ended with its session is recognized as such", () => {
   disk.put(`${dirs.logs}/log.1`, join(logHeader, record(entryOf(end, { zxid: 1 }))));
   expect(findLastDeletion({ disk, directory: dirs.logs, path: "/a/e" })?.isEnd).toBe(true);
 });
+
+test("a later delete is noted if a client deleted a persistent znode that is still missing", () => {
+  const ephemeral = { ...create("/a/lock"), ephemeral: true } as TxnBody;
+  const txns = [
+    ...[remove("/a/x"), remove("/a"), create("/a"), ephemeral, create("/a/back"), create("/a/reaped")],
+    ...[remove("/a/back"), create("/a/back"), create("/a/x"), remove("/a/lock"), remove("/a/x")],
+  ].map((body, at) => entryOf(body, { zxid: at + 1, clientId: 1n }));
+  const reaped = entryOf(remove("/a/reaped"), { zxid: txns.length + 1, clientId: 0n });
+  const disk = new MemoryDisk();
+  disk.put(`${dirs.logs}/log.1`, join(logHeader, ...[...txns, reaped].map((entry) => record(entry))));
+  expect(findLastDeletion({ disk, directory: dirs.logs, path: "/a" })?.deletedLater)
+    .toEqual(new Map([["/a/x", 10]]));
+});

@@ -1,4 +1,4 @@
-import type { SessionId } from "../../../../src/protocol/session_id.ts";
+import { noSession, type SessionId } from "../../../../src/protocol/session_id.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { type HistorySearch, readChanges } from "./history.ts";
 
@@ -12,6 +12,11 @@ export interface Deletion {
   readonly session: SessionId;
   /** True for an ephemeral that was deleted with its session. */
   readonly isEnd: boolean;
+  /**
+   * Znodes of the subtree that clients have created again and then deleted, and that are still missing. Each
+   * has the first txn of its deletion, and the newest comes last. Ephemerals are left out.
+   */
+  readonly deletedLater: Map<string, Zxid>;
 }
 
 /** Deletes that are more than this many ms apart count as separate deletions. */
@@ -27,9 +32,13 @@ const pauseMaxMs = 10_000;
 export function findLastDeletion(search: Omit<HistorySearch, "below">): Deletion | null {
   const begun = new Map<SessionId, { readonly firstZxid: Zxid; lastMs: number }>();
   let lastOtherZxid: Zxid | null = null;
-  let found: Deletion | null = null;
+  let found = null as Deletion | null;
+  const ephemerals = new Set<string>();
   for (const { header, kind, path, txn } of readChanges({ ...search, below: true })) {
     const { clientId: session, zxid, timeMs } = header;
+    if (kind === "create") found?.deletedLater.delete(path);
+    if ("ephemeral" in txn && txn.ephemeral) ephemerals.add(path);
+    const wasEphemeral = kind === "delete" && ephemerals.delete(path);
     if (kind !== "delete") {
       begun.delete(session);
       lastOtherZxid = zxid;
@@ -46,7 +55,10 @@ export function findLastDeletion(search: Omit<HistorySearch, "below">): Deletion
     }
     run.lastMs = timeMs;
     if (!isEnd) begun.set(session, run);
-    if (path === search.path) found = { firstZxid: run.firstZxid, zxid, timeMs, session, isEnd };
+    const { firstZxid } = run;
+    if (path === search.path) found = { firstZxid, zxid, timeMs, session, isEnd, deletedLater: new Map() };
+    // The server itself deletes containers and TTL znodes, without a session.
+    else if (!wasEphemeral && session !== noSession) found?.deletedLater.set(path, firstZxid);
   }
   return found;
 }
