@@ -1,54 +1,81 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
+import { getClientTls } from "../../lib/kit/connect/client_tls.ts";
+import { readInstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
-import { locateOwnServer, type OwnServer } from "../../lib/server_files/own_server.ts";
-import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { locateOwnServer } from "../../lib/server_files/own_server.ts";
+import { isSetAside, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 import {
   describeStaleData,
   isRunning,
   isUnloggedObserver,
   logsNothing,
   notRunning,
-  warnOfUnloggedObserver,
 } from "../../lib/server_files/stale_data.ts";
-import { readStatus } from "../../lib/servers/server_evidence.ts";
-import { stateOf } from "../../lib/servers/server_status.ts";
+import { readStatus, type ServerEvidence } from "../../lib/servers/server_evidence.ts";
+import { isServingLearner, stateOf } from "../../lib/servers/server_status.ts";
+import { findConfiguredStorage } from "./other_member.ts";
 
 const answerMaxMs = 5_000;
 
-/**
- * Warns if the data of a server may be out of date.
- *
- * @throws {CliError} Instead of the warning, with `--require-serving`.
- */
-export async function checkServing(storage: ServerStorage, isRequired: boolean): Promise<void> {
-  if (isUnloggedObserver(storage)) {
-    if (isRequired) {
-      throw failure(`${describeStaleData(storage, logsNothing)}. Nothing was saved: use a voter`);
-    }
-    return warnOfUnloggedObserver(storage);
-  }
+/** When a server whose data may be out of date is refused. Otherwise it gets a warning. */
+export type Refusal = "always" | "if another member serves" | "never";
+
+/** @throws {CliError} */
+export async function checkServing(named: ServerStorage, refusal: Refusal): Promise<void> {
+  const storage = named.isConfigured ? named : findConfiguredStorage(named.config.storage.dataDir) ?? named;
   const { configFile } = storage.config;
   const own = configFile === undefined ? undefined : await locateOwnServer(configFile);
-  if (isRequired && !own?.address) {
+  if (refusal === "always" && !own?.address) {
     throw wrongUsage(
       "--require-serving contacts the server: name its zoo.cfg, which must set the client port",
     );
   }
-  const problem = await findProblem(storage, own);
+  const { ownByName, all = "" } =
+    configFile && readInstalledAddresses(configFile, getClientTls() !== undefined) || {};
+  const ask = (address: string) =>
+    readStatus(readConnectionString(address).servers[0], answerMaxMs, own?.ask);
+
+  let status = own?.address ? await ask(own.address) : undefined;
+  // A job in another container or pod finds nobody on loopback.
+  if (status?.problem !== undefined && ownByName !== undefined && ownByName !== own?.address) {
+    status = await ask(ownByName);
+  }
+  const isUnlogged = isUnloggedObserver(storage);
+  const problem = isUnlogged ? logsNothing : findProblem(storage, status);
   if (problem === undefined) return;
   const text = describeStaleData(storage, problem);
-  if (isRequired) throw failure(`${text}. Nothing was saved: use a server that is serving clients`);
-  writeErr(`zoon: warning: ${text}\n`);
+  if (refusal === "always") {
+    throw failure(
+      `${text}. Nothing was saved: use ${isUnlogged ? "a voter" : "a server that is serving clients"}`,
+    );
+  }
+  if (
+    refusal !== "never" && ownByName !== undefined && !isSetAside(storage) &&
+    (isUnlogged || !isServing(status))
+  ) {
+    const others = await Promise.all(all.split(",").filter((each) => each !== ownByName).map(ask));
+    const other = others.find((each) => each.report?.mode === "leader") ?? others.find(isServing);
+    if (other !== undefined) {
+      throw failure(
+        `${text}. Nothing was saved: save the data of ${other.server}, which serves clients. ` +
+          "To save this server's data anyway, add --at now",
+      );
+    }
+  }
+  writeErr(`zoon: warning: ${text}${isUnlogged ? ". Use a voter" : ""}\n`);
 }
 
-async function findProblem(storage: ServerStorage, own: OwnServer | undefined): Promise<string | undefined> {
-  const { address, ask } = own ?? {};
-  if (!address) return isRunning(storage) ? undefined : notRunning;
-  const status = await readStatus(readConnectionString(address).servers[0], answerMaxMs, ask);
+function isServing(status: ServerEvidence | undefined): boolean {
+  return status !== undefined && (status.report?.mode === "leader" || isServingLearner(status));
+}
+
+/** @param status Undefined if the server's address is unknown. */
+function findProblem(storage: ServerStorage, status: ServerEvidence | undefined): string | undefined {
+  if (status === undefined) return isRunning(storage) ? undefined : notRunning;
   if (stateOf(status) === "looking") return "has no leader";
-  if (!status.report) return isRunning(storage) ? `does not answer at ${address}` : notRunning;
+  if (!status.report) return isRunning(storage) ? `does not answer at ${status.server}` : notRunning;
   if (status.report.mode === "read-only") return "is read-only";
   return hasFallenBehind(status.sickness) ? "has a disk that cannot keep up" : undefined;
 }

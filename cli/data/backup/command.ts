@@ -32,7 +32,8 @@ server gives an exact snapshot over HTTP only while nobody writes; reading its d
 limit.
 
 A server that is stopped or has no leader may have old data, and so may an observer with
-syncEnabled=false. This is a warning, or an error with --require-serving.
+syncEnabled=false. It is refused if another member of its zoo.cfg serves clients, and with
+--require-serving always. --at now saves its data anyway.
 
 The file gets its final name only once it is complete. It is compressed if the name ends in .gz.
 

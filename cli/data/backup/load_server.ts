@@ -17,7 +17,7 @@ import {
 import { suggestOtherMember } from "./other_member.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatNearbyDataHint } from "../../lib/server_files/data_near_config.ts";
-import { checkServing } from "./check_serving.ts";
+import { checkServing, type Refusal } from "./check_serving.ts";
 
 /** Maximum number of load attempts. A running server may complete a snapshot after its log has been read. */
 const triesMax = 3;
@@ -36,10 +36,10 @@ export interface LoadedServer {
  * @param source See {@link findStorage}.
  * @throws {CliError} If the data is missing, incomplete or damaged. @throws {DiskError}
  */
-export async function loadServer(source: string, mustServe: boolean): Promise<LoadedServer> {
+export async function loadServer(source: string, refusal: Refusal): Promise<LoadedServer> {
   const storage = findStorage(source);
   requireData(source, storage);
-  await checkServing(storage, mustServe);
+  await checkServing(storage, refusal);
   const { dirs, config } = storage;
   const changed = newTree();
   const cursor = mergeSnapshot({

@@ -2,9 +2,9 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { CliError } from "../../lib/kit/errors.ts";
-import { installedConfig } from "../../lib/kit/files/installed_config.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { findStorage } from "../../lib/server_files/server_storage.ts";
+import { findZooCfgOfData } from "../../lib/server_files/installation.ts";
+import { findStorage, type ServerStorage } from "../../lib/server_files/server_storage.ts";
 import { isEnsemble } from "../../lib/servers/ensemble_directory.ts";
 
 /**
@@ -12,10 +12,10 @@ import { isEnsemble } from "../../lib/servers/ensemble_directory.ts";
  * @param installed The zoo.cfg of the installed server.
  * @returns A sentence that says where a backup can come from instead.
  */
-export function suggestOtherMember(config: ServerConfig, installed: string = installedConfig): string {
+export function suggestOtherMember(config: ServerConfig, installed?: string): string {
   const dataDir = resolve(config.storage.dataDir);
   const { ensemble, serverId } = config.ensemble === undefined
-    ? findConfig(dataDir, installed) ?? config
+    ? findConfiguredStorage(dataDir, installed)?.config ?? config
     : config;
   const other = ensemble?.membership.servers.find(({ id }) => id !== serverId);
   if (other === undefined) {
@@ -29,20 +29,13 @@ export function suggestOtherMember(config: ServerConfig, installed: string = ins
     : `Save the data of another member, such as server.${other.id} on ${other.addresses[0].host}`;
 }
 
-/**
- * @returns The configuration of the server with this data directory; undefined if it is in none of the usual
- *   places.
- */
-function findConfig(dataDir: string, installed: string): ServerConfig | undefined {
-  for (const path of [join(dirname(dataDir), "zoo.cfg"), installed]) {
-    if (!existsSync(path)) continue;
-    try {
-      const { config } = findStorage(path);
-      if (resolve(config.storage.dataDir) === dataDir) return config;
-    } catch (error) {
-      // Ignore the error: the file may belong to another server, and reporting the damage matters more.
-      if (!(error instanceof CliError)) throw error;
-    }
+/** @returns The storage by the zoo.cfg that names a data directory; undefined without a valid one. */
+export function findConfiguredStorage(dataDir: string, installed?: string): ServerStorage | undefined {
+  const zooCfg = findZooCfgOfData(dataDir, installed);
+  try {
+    return zooCfg === undefined ? undefined : findStorage(zooCfg);
+  } catch (error) {
+    if (error instanceof CliError) return undefined;
+    throw error;
   }
-  return undefined;
 }

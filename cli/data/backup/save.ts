@@ -7,7 +7,7 @@ import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { loadMoment } from "../../lib/server_files/load_moment.ts";
+import { isNow, loadMoment } from "../../lib/server_files/load_moment.ts";
 import { explainStorageError } from "../../lib/server_files/storage_failure.ts";
 import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
 import { type LoadedServer, loadServer } from "./load_server.ts";
@@ -40,14 +40,15 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
         : "with -s, name only the file to write",
     );
   }
+  const refusal = flags.requireServing ? "always" : at === undefined ? "if another member serves" : "never";
   setPriority(lowPriority);
   try {
     const file = new NewFile(words.at(-1)!);
     try {
       const { zxid, znodes } = server === undefined
         ? await saveTree(
-          at === undefined
-            ? await loadServer(words[0], flags.requireServing === true)
+          at === undefined || isNow(at)
+            ? await loadServer(words[0], refusal)
             : { tree: await loadMoment(words[0], at, "write"), cursor: null },
           file,
         )

@@ -8,6 +8,9 @@ removed, no other files.
 With --older-than 7d, "zoon at" can still show every state of the last 7 days. The newest snapshots
 (--keep) stay, however old they are.
 
+Without both flags it obeys autopurge.snapRetainCount and autopurge.snapRetainDays, if the installed
+zoo.cfg names the directory. Else it keeps 3 snapshots.
+
 Exit code: 0 done, 1 failed, 2 wrong usage.
 
 Examples:
@@ -24,7 +27,6 @@ export function definePurgeCommand() {
       "-n, --keep <count>",
       "number of snapshots to keep, at least 3",
       createWholeNumberParser(3, 1_000_000),
-      3,
     )
     .option("--older-than <time>", "keep enough files to cover this period, such as 7d")
     .option("--dry-run", "only print what would be removed")

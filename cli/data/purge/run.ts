@@ -1,16 +1,21 @@
 import { DiskError } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { joinPath } from "../../../src/storage/file_names.ts";
-import { findPurgeableFiles, removeOldFiles } from "../../../src/storage/snapshots/purge.ts";
+import { findPurgeableFiles, type PurgeRules, removeOldFiles } from "../../../src/storage/snapshots/purge.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { statIfIntact } from "../../lib/kit/files/stat_if_intact.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { readTime } from "../../lib/kit/text/times.ts";
-import { loadZooCfg, resolveConfigPath } from "../../lib/server_files/installation.ts";
+import {
+  findZooCfgOfData,
+  loadZooCfg,
+  readZooCfgValues,
+  resolveConfigPath,
+} from "../../lib/server_files/installation.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 export interface PurgeFlags {
-  readonly keep: number;
+  readonly keep?: number;
   readonly olderThan?: string;
   readonly dryRun?: true;
 }
@@ -18,6 +23,17 @@ export interface PurgeFlags {
 function readConfiguredDirectories(): string[] {
   const { storage } = loadZooCfg(resolveConfigPath());
   return [storage.dataLogDir, storage.dataDir];
+}
+
+/** @returns What the server's own purge would keep. */
+function readConfiguredRules(dataDir: string): Partial<PurgeRules> {
+  const zooCfg = findZooCfgOfData(dataDir);
+  const values = zooCfg === undefined ? {} : readZooCfgValues(zooCfg);
+  const days = values["autopurge.snapRetainDays"];
+  return {
+    keep: values["autopurge.snapRetainCount"],
+    sinceMs: days === undefined ? undefined : Date.now() - days * 86_400_000,
+  };
 }
 
 const times = new Intl.DateTimeFormat("en-US", { dateStyle: "medium", timeStyle: "medium" });
@@ -46,10 +62,12 @@ export async function runPurge(
     }
     return directory;
   });
+  const hasFlag = keep !== undefined || sinceMs !== undefined;
+  const rules = hasFlag ? { keep, sinceMs } : readConfiguredRules(directories.at(-1)!);
   try {
     const paths = runNow(
       nodeDisk,
-      findPurgeableFiles({ logs, snapshots }, { keep, sinceMs, nowMs: Date.now() }),
+      findPurgeableFiles({ logs, snapshots }, { ...rules, keep: rules.keep ?? 0, nowMs: Date.now() }),
     );
     const announce = (path: string) => {
       const stats = statIfIntact(path);

@@ -25,7 +25,7 @@ import {
   type Facts,
   type TargetNames,
 } from "../kit/connect/target_rules.ts";
-import { wrongUsage } from "../kit/errors.ts";
+import { CliError, wrongUsage } from "../kit/errors.ts";
 import { ensembleDirInCwd } from "../kit/local_ensemble.ts";
 import { quoteForShell } from "../kit/text/shell_word.ts";
 
@@ -65,6 +65,13 @@ export interface TargetData {
 /** For a command that opens no session, and has no `--data-dir`. */
 export async function decideData(facts: DataFacts): Promise<Decision<{ readonly path: string }>> {
   const { server, dataDir } = facts.variables;
+  // The data in the current directory may be a leftover, so the data that `ZOON_SERVER` uses comes first.
+  if (server !== undefined && dataDir === undefined && [singleDataDir, ensembleDirInCwd].some(facts.exists)) {
+    const used = await decideTargetData({ server }, facts).catch((error) => {
+      if (!(error instanceof CliError)) throw error;
+    });
+    if (used !== undefined && !("refusal" in used)) return used;
+  }
   if (dataDir === undefined && facts.exists(singleDataDir)) return await takeDataInCwd(singleDataDir, facts);
   const found = await decideEnsemble(facts);
   if ("refusal" in found) return found;

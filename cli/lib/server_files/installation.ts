@@ -7,9 +7,11 @@ import { resolveText } from "../../../src/config/shell_script.ts";
 import type { KnownValues } from "../../../src/config/keys.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { type ConfigSources, loadServerConfig, readValuesLeniently } from "../../../src/config/zoo_cfg.ts";
-import { wrongUsage } from "../kit/errors.ts";
+import { CliError, wrongUsage } from "../kit/errors.ts";
+import { findInstalledZooCfg } from "../kit/files/installed_config.ts";
 import { collectConfigSources } from "./config_sources.ts";
 import { writeErr } from "../kit/output.ts";
+import { isSameDirectory } from "./same_directory.ts";
 
 const logging = { logLevel: "info", logFormat: "text" } as const;
 const bitnami = "/opt/bitnami/zookeeper/conf";
@@ -102,4 +104,21 @@ export function readZooCfgValues(zooCfg: string): KnownValues {
 /** @throws {CliError} If `dataDir` is missing or wrong. */
 export function readDataDirSetting(zooCfg: string): string {
   return readZooCfgValues(zooCfg).dataDir ?? loadZooCfg(zooCfg).storage.dataDir;
+}
+
+/**
+ * @param installed The zoo.cfg of the installed server.
+ * @returns The zoo.cfg that names this data directory; undefined if it is in none of the usual places.
+ */
+export function findZooCfgOfData(dataDir: string, installed = findInstalledZooCfg()): string | undefined {
+  return [installed, resolveConfigPath(), resolve(dataDir, "..", "zoo.cfg")].find((path) => {
+    try {
+      const named = path === undefined ? undefined : readZooCfgValues(path).dataDir;
+      return named !== undefined && isSameDirectory(named, dataDir);
+    } catch (error) {
+      // The file is missing, or may belong to another server.
+      if (error instanceof CliError) return false;
+      throw error;
+    }
+  });
 }

@@ -40,6 +40,10 @@ export function findPastFiles(path: string): PastFiles {
   return { disk: readDisk, dirs };
 }
 
+export function isNow(moment: string): boolean {
+  return moment.trim().toLowerCase() === "now";
+}
+
 /**
  * Loads the tree as it was at a moment.
  *
@@ -53,7 +57,7 @@ export async function loadMoment(
   moment: string,
   use: TimeUse = "show",
 ): Promise<DataTree> {
-  const zxid = moment.trim().toLowerCase() === "now" ? Infinity : readZxid(moment);
+  const zxid = isNow(moment) ? Infinity : readZxid(moment);
   const timeMs = zxid === null ? await readTime(moment, use) : 0;
   const files = findPastFiles(await chooseData(dataDir));
   const tree = loadZxid(

@@ -143,15 +143,24 @@ export function summarizeData(
   };
 }
 
+/** @returns The zxids that the names of the newest log and the newest snapshot prove that the server had. */
+export function listNamedZxids(disk: DiskReader, dirs: DataDirs): Zxid[] {
+  // A log is named for its first txn.
+  return [
+    (listByZxid(disk, dirs.logs, "log").at(-1)?.zxid ?? 0) - 1,
+    listByZxid(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0,
+  ];
+}
+
+/** Counter 0 marks the beginning of an epoch, and is not a txn. @returns 0 if there is no txn. */
+export function findNewestTxn(zxids: readonly Zxid[]): Zxid {
+  return Math.max(0, ...zxids.filter((zxid) => counterOf(zxid) > 0));
+}
+
 /** @throws {DiskError} If a log cannot be read for a reason other than damage. */
 export function readLogEnd(disk: DiskReader, dirs: DataDirs, entryBytesMax?: number, hadZxid?: Zxid): LogEnd {
   const logs = listByZxid(disk, dirs.logs, "log");
-  // A log is named for its first txn. Counter 0 marks the beginning of an epoch, and is not a txn.
-  const names = [
-    (logs.at(-1)?.zxid ?? 0) - 1,
-    listByZxid(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0,
-  ];
-  const namedZxid = Math.max(0, ...names.filter((zxid) => counterOf(zxid) > 0));
+  const namedZxid = findNewestTxn(listNamedZxids(disk, dirs));
   let zxid: Zxid = 0;
   let isReadable = logs.length > 0;
   for (const log of logs.toReversed()) {

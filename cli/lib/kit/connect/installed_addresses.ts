@@ -12,6 +12,8 @@ import { parsePropertiesLeniently } from "../../../../src/quorum/properties.ts";
 export interface InstalledAddresses {
   /** `host:port` of this machine's server; undefined if it is unclear which member this machine is. */
   readonly own: string | undefined;
+  /** The same server as the other members reach it, by its host in `server.N`. */
+  readonly ownByName: string | undefined;
   /** This server's client address as configured. The host is empty or a wildcard for all interfaces. */
   readonly listening: ClientAddress | undefined;
   /** `host:port,host:port…` of all members. */
@@ -61,6 +63,7 @@ export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): Insta
   const voters = servers.filter(({ observer }) => !observer).map((each) => addressOfMember(each) ?? "");
   return {
     own,
+    ownByName: self && addressOfMember(self),
     listening: addressOf(kind, self),
     all: all.join(",") || own!,
     memberCount: servers.length,

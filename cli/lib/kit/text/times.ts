@@ -26,8 +26,10 @@ export async function readTime(text: string, use: TimeUse, nowMs: number = Date.
   const found = (readZxid(text) === null ? await parseTime(text, nowMs) : null) ??
     { problem: 'is not a time. Examples: "2h ago", "yesterday 14:00", 2026-12-21T08:00:00Z' };
   if ("problem" in found) throw wrongUsage(`${quoted} ${found.problem}`);
-  const [timeMs] = found.timesMs;
-  const [time, ...others] = found.timesMs.map(showTime);
+  // The earliest meaning deletes least. A job that refused would let the disk fill up.
+  const timesMs = use === "delete" ? found.timesMs.toSorted((one, other) => one - other) : found.timesMs;
+  const [timeMs] = timesMs;
+  const [time, ...others] = timesMs.map(showTime);
   const doubt = others.length === 0
     ? ""
     : `. It can also mean ${others.join(" or ")}: write the one that you mean`;

@@ -16,9 +16,15 @@ import type { DataTree } from "../../../../src/tree/data_tree.ts";
 import type { DataDirs } from "../../../../src/storage/data_dirs.ts";
 import { MissingTxnsError } from "../../../../src/storage/errors.ts";
 import { type DatedFile, listByZxid } from "../../../../src/storage/file_names.ts";
-import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
+import { LogFileReader, logRemedy } from "../../../../src/storage/log/log_file_reader.ts";
 import { LogReader } from "../../../../src/storage/log/log_reader.ts";
 import { compareWithLastTxn } from "../../../../src/storage/recovery/compare_digest.ts";
+import {
+  collectEvidence,
+  findNewestTxn,
+  listNamedZxids,
+  readSmallFiles,
+} from "../../../../src/storage/recovery/inspect.ts";
 import {
   isUnusable,
   listCompleteSnapshots,
@@ -54,13 +60,16 @@ export interface Reach {
  * @throws {CorruptLogError} If a log is damaged or lacks txns. @throws {DiskError}
  */
 export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
+  const recorded = zxid === Infinity ? findRecordedZxid({ disk, dirs }) : 0;
   const snapshots = listCompleteSnapshots(disk, dirs.snapshots).filter((snapshot) => snapshot.zxid <= zxid);
   let newer: Zxid | null = null;
   for (const snapshot of snapshots.toReversed()) {
     const exactFrom = tryLoadSnapshot(disk, snapshot, tree, newer);
     newer = snapshot.zxid;
     if (exactFrom === null || exactFrom > zxid) continue;
-    return replayUntil({ disk, dirs }, tree, zxid);
+    const isReached = replayUntil({ disk, dirs }, tree, zxid);
+    requireTxnsUpTo(recorded, tree.lastProcessedZxid, dirs);
+    return isReached;
   }
   return false;
 }
@@ -88,12 +97,29 @@ export function findRecoverableRange({ disk, dirs }: PastFiles, tree: DataTree):
  * @throws {CorruptLogError | DiskError}
  */
 export function findZxidAtTime({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
+  const recorded = findRecordedZxid({ disk, dirs });
   const { zxid } = findPlaceInLogs(disk, listByZxid(disk, dirs.logs, "log"), timeMs);
   if (zxid === null) return null;
   const fromZxid = zxid + 1;
   using reader = new LogReader({ disk, directory: dirs.logs, fromZxid, gapless: true, logger: silentLogger });
-  reader.next();
+  if (!reader.next()) requireTxnsUpTo(recorded, zxid, dirs);
   return zxid;
+}
+
+/**
+ * Call it before the logs are read, since a running server keeps writing.
+ * @returns The newest txn that the name of a file, or one of the small files, proves that the server had.
+ */
+function findRecordedZxid({ disk, dirs }: PastFiles): Zxid {
+  const evidence = collectEvidence(readSmallFiles(disk, dirs), dirs);
+  return findNewestTxn([...listNamedZxids(disk, dirs), ...evidence.map(({ zxid }) => zxid)]);
+}
+
+/** @param last The last txn of the logs. @throws {MissingTxnsError} If the newest log seems to be deleted. */
+function requireTxnsUpTo(recorded: Zxid, last: Zxid, dirs: DataDirs): void {
+  if (recorded > last) {
+    throw new MissingTxnsError({ before: last, after: recorded }, { file: dirs.logs, offset: 0 }, logRemedy);
+  }
 }
 
 /**

@@ -227,7 +227,9 @@ test("a command without a session takes the named ensemble, ./zoon-ensemble, or 
       (isRead ? [singleDataDir, ensembleDirInCwd] : [ensembleDirInCwd]).find(facts.exists);
     if ("refusal" in decision) return near === undefined ? "refused" : "broken: refused";
     const chosen = "path" in decision ? decision.path : decision.ensemble;
-    if (near !== undefined) return chosen === near ? "near" : "broken: not the near one";
+    // The data that ZOON_SERVER uses comes first: see the test of data in the current directory.
+    const isUsed = isRead && dataDir === undefined && server !== undefined && owns(chosen, server);
+    if (near !== undefined) return chosen === near || isUsed ? "near" : "broken: not the near one";
     if (chosen !== "default") return server === undefined && !owns("default", usual) ? "missing" : "broken";
     return owns(chosen, server ?? usual) && Bun.deepEquals(decision.notices, [{ ensemble: chosen }])
       ? "other"
@@ -259,17 +261,22 @@ test("a session goes to the named servers, and a directory's ensemble is not rep
   expect(Object.keys(counts).sort()).toEqual(["named", "near", "refused", "usual", "with a notice"]);
 });
 
-test("data in the current directory gets a notice exactly if an ensemble with other data is running", async () => {
+test("data in the current directory yields to that of ZOON_SERVER, and else gets a notice if another ensemble runs", async () => {
   const counts = await tryAll(async (choose) => {
     const { facts, owns } = makeFacts(choose);
     const path = [singleDataDir, ensembleDirInCwd].find(facts.exists);
     if (path === undefined || facts.variables.dataDir !== undefined) return "elsewhere";
     const decision = await decideData(facts);
+    const { server } = facts.variables;
+    const used = server === undefined ? undefined : await decideTargetData({ server }, facts);
+    if (used !== undefined && "path" in used) {
+      return "path" in decision && decision.path === used.path ? "the servers' data" : "broken: other data";
+    }
     const running = [ensembleDirInCwd, "default"].find((each) => owns(each, serversByEnsemble[each])) ?? path;
     if (running === path) return decision.notices.length === 0 ? "quiet" : "broken: a notice";
     return mentions(decision, path) && mentions(decision, `--data-dir ${running}`)
       ? "told"
       : "broken: no notice";
   });
-  expect(Object.keys(counts).sort()).toEqual(["elsewhere", "quiet", "told"]);
+  expect(Object.keys(counts).sort()).toEqual(["elsewhere", "quiet", "the servers' data", "told"]);
 });
