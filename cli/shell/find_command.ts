@@ -39,17 +39,6 @@ export function findCommand(commands: readonly ShellCommand[], name: string): Sh
     null;
 }
 
-/** @returns The line without secrets. A command with a secret is cut to its name and auth scheme. */
-export function redactSecret(commands: readonly ShellCommand[], line: string): string {
-  const words = splitLine(line).words.map(({ text }) => text);
-  const at = words[1] === "=" ? 2 : 0;
-  const [name = "", first, ...rest] = words.slice(at);
-  if (first === undefined || findCommand(commands, name)?.secret !== true) return line;
-  const isScheme = !first.includes(":");
-  return [...words.slice(0, at + 1), isScheme ? first : "***", rest.length > 0 ? "***" : ""].join(" ")
-    .trimEnd();
-}
-
 export function describeUnknownCommand(commands: readonly ShellCommand[], name: string): string {
   const advice = suggestCorrection(commands, name);
   return `Command not found ${name}${advice}${advice.startsWith(":") ? "" : " (help lists the commands)"}`;

@@ -2,7 +2,8 @@ import { findClosestWord, findMisspeltFlag } from "../../src/base/nearest.ts";
 import { type CliError, wrongUsage } from "../lib/kit/errors.ts";
 import { findSwallowedFlag, findTextWarning, findTimeWarning } from "../lib/kit/value_warnings.ts";
 import { decodeBase64 } from "./operands.ts";
-import { findPathWarnings, refuseEmptyVariable, resolvePath } from "./place.ts";
+import { findPathWarnings, notAPattern, refuseEmptyVariable, resolvePath } from "./place.ts";
+import { asText, findWordMistake, type WordRole } from "./script/word_mistakes.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
 import { quoteWord, Word } from "./words.ts";
 
@@ -30,6 +31,8 @@ export interface CallContext {
   readonly hasVariable?: boolean;
   /** True at the prompt, where a mistake that cannot be undone is refused. */
   readonly isPrompt?: boolean;
+  /** The variables that are set. */
+  readonly names?: Iterable<string>;
 }
 
 /** A parsed command line. */
@@ -78,6 +81,7 @@ export function parseCall(
   const flags = parseFlagValues(command, given);
   const placed = placeOperands(command, words, operands, flags, context.place ?? null);
   if (context.isPrompt === true) refuseTabAfterPath(command, words, placed);
+  if (context.isLine === true) refuseMisreadWords(command, words, placed, given, context);
   const checked = placed.map((word, at) => checkOperand(operandAt(command, at)!, word, flags, context));
   const dataWord = checked[command.operands.findIndex(({ kind }) => kind === "data")];
   const isBase64 = flags.base64 === true && dataWord?.isPending === false && flags.file === undefined;
@@ -88,14 +92,14 @@ export function parseCall(
   // `check` needs no real path or data, so it can run even if those operands are placeholders.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) {
-    command.check?.(call, placed);
+    command.check?.(call, placed, words);
   }
   const warnings = command.findWarnings?.(call, words) ?? [];
   for (let at = 0; at < placed.length; at++) {
     for (const warning of findOperandWarnings(command, at, placed[at], context)) warnings.push(warning);
   }
   valueWarnings.push(...findValueWarnings(command, given, call, placed, context));
-  return { call, help: false, words, warnings, valueWarnings };
+  return { call, help: false, words, warnings: [...new Set(warnings)], valueWarnings };
 }
 
 /** @returns The call with the content of its `--file` as data. @throws {CliError} */
@@ -390,10 +394,15 @@ function placeOperands(
   else if (next !== undefined && next.optional !== true) throw wrongUsage(formatUsageLine(command));
   const excess = operands.find((_, at) => operandAt(command, at) === undefined);
   if (excess === undefined) return operands;
+  if (command.secret === true) {
+    throw usageError(command, `${command.name} has too many words; put a password with spaces in quotes`);
+  }
   const parts = guessDataWords(command, words, operands, flags);
   const asVersion = excess === operands.at(-1) ? formatVersionHint(command, flags, excess) : "";
+  // The excess word may be the rest of a password with a blank.
+  const shown = excess.isSecret || !words.some((word) => word.hasPassword) ? excess.quoted : "so many words";
   const makeError = (advice: string) =>
-    usageError(command, `${command.name} does not take ${excess.quoted}${advice}${asVersion}`);
+    usageError(command, `${command.name} does not take ${shown}${advice}${asVersion}`);
   throw parts.length < 2 ? makeError("") : suggestQuoting(command.name, words, parts, makeError);
 }
 
@@ -428,7 +437,7 @@ function guessDataWords(
  * @param words All words after the command's name.
  * @param parts Those that were probably meant as one.
  * @param makeError Gets advice to put them in quotes, as the end of a sentence. The advice has the corrected
- *   line, unless that would show a variable's value.
+ *   line, unless that could show a secret.
  */
 export function suggestQuoting(
   name: string,
@@ -436,14 +445,20 @@ export function suggestQuoting(
   parts: readonly Word[],
   makeError: (advice: string) => CliError,
 ): CliError & QuotingAdvice {
-  const quoted = JSON.stringify(parts.map(({ text }) => text).join(" "));
+  const quoted = `${quoteWord(parts.map(({ text }) => text).join(" "), '"')}"`;
   const joined = new Set(parts);
   const line = words.flatMap((word) =>
-    word === parts[0] ? quoted : joined.has(word) ? [] : quoteWord(word.text)
+    word === parts[0]
+      ? quoted
+      : joined.has(word)
+      ? []
+      : word.bare.startsWith("-")
+      ? word.text
+      : quoteWord(word.text)
   );
-  const hasValue = words.some(({ hasValue }) => hasValue);
-  const quotingAdvice = `put data with spaces in quotes${hasValue ? "" : `: ${name} ${line.join(" ")}`}`;
-  const error = makeError(`; ${quotingAdvice}${hasValue ? "" : formatCommentHint(parts[0])}`);
+  const isSecret = words.some((word) => word.isSecret);
+  const quotingAdvice = `put data with spaces in quotes${isSecret ? "" : `: ${name} ${line.join(" ")}`}`;
+  const error = makeError(`; ${quotingAdvice}${isSecret ? "" : formatCommentHint(parts[0])}`);
   return Object.assign(error, { quotingAdvice });
 }
 
@@ -465,6 +480,44 @@ function refuseTabAfterPath(command: ShellCommand, words: readonly Word[], opera
   );
 }
 
+const secretMistake = "a word that may be a password has a variable that is not set, or a character that " +
+  `bash would act on. Set the variable with --var, or ${asText}`;
+
+/** Refuses a line with a word that bash would read differently. @throws {CliError} */
+function refuseMisreadWords(
+  command: ShellCommand,
+  words: readonly Word[],
+  operands: readonly Word[],
+  given: ReadonlyMap<string, Word | null>,
+  { names = [] }: CallContext,
+): void {
+  const roles = new Map(operands.map(({ source }, at) => [source, findRole(operandAt(command, at)!)]));
+  const file = given.get("file");
+  if (file) roles.set(file.source, "file");
+  // A pattern matches no znode, and these flags would report that as success.
+  const acceptsMissing = given.has("if-exists") || given.has("gone") || given.get("children")?.text === "0";
+  for (const word of words) {
+    const { source } = word;
+    const role = roles.get(source) ?? "other";
+    const mistake = acceptsMissing && role === "path" && source.unquoted.includes("*")
+      ? `${notAPattern}; if this is intended, ${asText}`
+      : findWordMistake(source, role, names);
+    if (mistake === undefined) continue;
+    const isSecret = command.secret === true || word.hasPassword;
+    throw Object.assign(wrongUsage(`This line was not run: ${isSecret ? secretMistake : mistake}`), {
+      quotingAdvice: asText,
+    });
+  }
+}
+
+function findRole({ kind, name }: OperandSpec): WordRole {
+  return kind === "path" || kind === "place" || kind === "servers"
+    ? "path"
+    : name === "file"
+    ? name
+    : "other";
+}
+
 /** Validates an operand. @returns The operand, made absolute if it is a path. */
 function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], context: CallContext): Word {
   if (spec.kind === "place" || spec.kind === "servers") refuseEmptyVariable(word);
@@ -484,12 +537,10 @@ function findOperandWarnings(
   if (kind === "path") return findPathWarnings(word, place ?? null);
   // The operand of `cd` may lead out of the current znode, so do not warn about that.
   if (kind === "place") return word.text === "/" ? [] : findPathWarnings(word, null);
-  const mayBeEmpty = kind === "data" || command.literal === true;
+  if (kind === "data" || command.literal === true) return [];
   return [
     word.isPending ? undefined : warning?.(word),
-    mayBeEmpty || word.emptyPart === undefined
-      ? undefined
-      : `$${word.emptyPart} in the ${name} is empty or blank`,
+    word.emptyPart === undefined ? undefined : `$${word.emptyPart} in the ${name} is empty or blank`,
     isLine === true && word.bare.startsWith("#")
       ? `# is the start of the ${name} here, not a comment; if this is intended, put the word in quotes`
       : undefined,
@@ -525,7 +576,7 @@ function throwUnknownFlag(command: ShellCommand, text: string): never {
   } else if (near === null && command.operands.some(({ kind }) => kind === "data")) {
     advice = `; data that begins with - comes after --`;
   }
-  throw usageError(command, `${command.name} has no flag ${text}${advice}`);
+  throw usageError(command, `${command.name} has no flag ${command.secret ? "of this name" : text}${advice}`);
 }
 
 function usageError(command: ShellCommand, problem: string): CliError {

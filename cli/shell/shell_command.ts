@@ -175,6 +175,8 @@ export interface Shell {
   readonly screen: Screen | null;
   /** True if a person types the commands. */
   readonly isPrompt: boolean;
+  /** True if the shell behaves as Apache's. */
+  readonly isZkCli: boolean;
   /** Lines that were run, including the current one. */
   readonly history: LineHistory;
   /** The current znode. Null in a script before its first `cd`: all paths are then absolute. */
@@ -303,9 +305,10 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    * Finds flags and operands that do not go together, before anything is sent.
    *
    * @param typed The operands before their paths were made absolute.
+   * @param words All words after the command's name.
    * @throws {CliError}
    */
-  check?(call: Call<F>, typed: readonly Word[]): void;
+  check?(call: Call<F>, typed: readonly Word[], words: readonly Word[]): void;
   /** @returns Warnings about words that may not be read as the user intended. */
   findWarnings?(call: Call<F>, words: readonly Word[]): string[];
   /**

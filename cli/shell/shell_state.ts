@@ -91,7 +91,7 @@ export class ShellState implements Shell {
     this.commands = commands;
     this.session = session;
     this.host = host;
-    this.place = this.isPrompt && host.isZkCli !== true ? "/" : null;
+    this.place = this.isPrompt && !this.isZkCli ? "/" : null;
   }
 
   get client(): ZooKeeper {
@@ -103,7 +103,11 @@ export class ShellState implements Shell {
   }
 
   get screen(): Screen | null {
-    return this.host.isZkCli === true ? null : this.host.screen;
+    return this.isZkCli ? null : this.host.screen;
+  }
+
+  get isZkCli(): boolean {
+    return this.host.isZkCli === true;
   }
 
   get isPrompt(): boolean {
@@ -237,7 +241,7 @@ export class ShellState implements Shell {
 
   watcher(path: string): WatchListener {
     this.hasWatched = true;
-    if (this.host.source === "words" && this.host.isZkCli !== true) this.warn(formatWatchEndNotice(path));
+    if (this.host.source === "words" && !this.isZkCli) this.warn(formatWatchEndNotice(path));
     return this.#onEvent;
   }
 
@@ -249,7 +253,7 @@ export class ShellState implements Shell {
   }
 
   onEphemeral(path: string): void {
-    if (this.isPrompt || this.host.isZkCli === true) return;
+    if (this.isPrompt || this.isZkCli) return;
     if (this.host.source === "words") {
       this.warn(`${path} is ephemeral: it is deleted now, because the session ends with this command`);
     } else {
@@ -356,7 +360,7 @@ export class ShellState implements Shell {
   #useClient(plain: ZooKeeper | null): void {
     if (plain === null || plain === this.#client?.plain) return;
     // Apache's shell never retries a request.
-    const used = this.host.isZkCli === true ? plain : withRepeatedReads(plain, () => this.#writesSent);
+    const used = this.isZkCli ? plain : withRepeatedReads(plain, () => this.#writesSent);
     this.#client = { plain, used };
   }
 

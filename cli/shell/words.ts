@@ -7,8 +7,8 @@
  * - `"…"`: `\" \\ \n \t \r \0 \xNN \uNNNN`; an unknown escape keeps its backslash.
  * - `'…'`: everything is literal.
  * - `$name`, `${name}` and `${name.field}` stand for a value, except in `'…'`, and `\$name` is the text
- *   `$name`. If the name was never set, all of these are plain text. A value is added to its word as it is:
- *   it is never split or read again.
+ *   `$name`. If the name was never set, all of these are plain text, which `word_mistakes.ts` mostly refuses.
+ *   A value is added to its word as it is: it is never split or read again.
  *
  * @see Apache's ZooKeeperMain.MyCommandOptions.parseCommand, for the quotes
  */
@@ -46,6 +46,8 @@ export interface Source {
   readonly start: number;
   /** The text between the double quotes at the start of the word. */
   readonly quoted: string;
+  /** True if the word begins with a quote of either kind. */
+  readonly isQuoted?: boolean;
   /** The unquoted part of the word. */
   readonly unquoted: string;
   /** Set if a Tab directly follows the word. */
@@ -64,6 +66,10 @@ const untyped: Source = { start: 0, quoted: "", unquoted: "", uses: none, unset:
 
 /** @returns Undefined if the name was never set. */
 export type Lookup = (name: string, field: string | undefined) => Replacement | undefined;
+
+/** Matches an ACL entry in which more than a hash and the permissions follows the user. */
+const aclWithPassword =
+  /(?:^|,)(?:auth|digest|sasl):[^:,]*:(?!(?:[\w+/]{27}=|[\w+/]{43}=)?:?[cdrwa]*(?:,|$))/i;
 
 export class Word {
   /** The word as text; bytes are read as UTF-8. */
@@ -88,10 +94,23 @@ export class Word {
     return this.source.uses.length > 0 || this.source.problem !== null;
   }
 
+  /** True if the word looks like an ACL with a password. The name of a variable is no password. */
+  get hasPassword(): boolean {
+    return aclWithPassword.test(
+      this.source.unset.length === 0 ? this.text : this.text.replace(variables, ""),
+    );
+  }
+
+  /** True if no message may show the word's text. */
+  get isSecret(): boolean {
+    return this.hasValue || this.hasPassword;
+  }
+
   /** The word as shown in messages. A variable appears by name only, as its value may be secret. */
   get quoted(): string {
     const [use] = this.source.uses;
-    return use === undefined ? JSON.stringify(this.text) : `the word with $${use.name}`;
+    if (use !== undefined) return `the word with $${use.name}`;
+    return this.hasPassword ? "the word with a password" : JSON.stringify(this.text);
   }
 
   /** True if the word contains a placeholder for a value that is not known yet. */
@@ -148,15 +167,23 @@ function splitAtSpaces(line: string): SplitLine {
   return { words, openQuote: null, inWord: line !== "" && !line.endsWith(" ") };
 }
 
+/** The characters that could get a word refused, or make it a flag, a comment or an assignment. */
+const needsEscape = /\\(?![a-wyzA-Z0-9])|[$`;&|<>"'{*\r\n]|^[-#~=]/g;
+
 /**
- * @returns How to type a word so that {@linkcode splitLine} gives it back.
- * @param quote A quote that is already open.
+ * @returns How to type a word so that {@linkcode splitLine} gives it back, and no rule refuses it.
+ * @param quote A quote that is already open. Single quotes cannot hold a `'`, and become double quotes then.
  */
 export function quoteWord(text: string, quote: SplitLine["openQuote"] = null): string {
-  if (quote === "'") return `'${text}`;
+  if (quote === "'" && !text.includes("'")) return `'${text}`;
   const escape = (char: string) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`;
-  if (quote === '"') return `"${text.replace(/["\\]/g, "\\$&").replace(/[$\r\n]/g, escape)}`;
-  return text.replace(/\\(?![a-wyzA-Z0-9])|[$\r\n]/g, escape).replace(/[ \t]|^["']/g, "\\$&");
+  if (quote !== null) return `"${text.replace(/["\\]/g, "\\$&").replace(/[$`\r\n]/g, escape)}`;
+  return text.replace(needsEscape, escape).replace(/[ \t]/g, "\\$&");
+}
+
+/** True for a `\xNN` that {@linkcode quoteWord} writes. */
+export function isEscapedByTab(escape: string): boolean {
+  return quoteWord(String.fromCharCode(parseInt(escape.slice(2), 16))) === escape;
 }
 
 const blanks = /[ \t]*/y;
@@ -168,7 +195,8 @@ const unitEscape = /\\u([0-9a-fA-F]{4})/y;
  * Matches a variable. Capture groups: a preceding backslash, the variable as typed, the name in `$name`, the
  * name in `${name}`, and the field.
  */
-export const variable = /(\\?)(\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:\.([^}]*))?\}))/y;
+const variable = /(\\?)(\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:\.([^}$]*))?\}))/y;
+export const variables = new RegExp(variable.source, "g");
 
 const simpleEscapes: ReadonlyMap<string, string> = new Map([
   ['"', '"'],
@@ -208,7 +236,7 @@ class Splitter {
       const quoted = quote === '"' ? line.slice(start + 1, quotesEnd - 1) : "";
       const unquoted = line.slice(quotesEnd, this.#at);
       const hasTabAfter = line[this.#at] === "\t" || undefined;
-      words.push(this.#content.word({ start, quoted, unquoted, hasTabAfter }));
+      words.push(this.#content.word({ start, quoted, isQuoted: quote !== null, unquoted, hasTabAfter }));
       inWord = this.#at === line.length;
     }
     return { words, openQuote, inWord };

@@ -1,4 +1,5 @@
 import { NoNodeError, type ZooKeeper } from "../../../mod.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
 import { encodeDataForJson } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
 import { escapeData, showText, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
@@ -32,12 +33,15 @@ export const findCommand = defineCommand({
     "--with-data prints a line for each znode: its path, a tab, and its data with escapes such as \\n. " +
     "With --json, the znodes field has one object per znode, with path, data and encoding.",
   examples: ["find /app -n '*.json'", "find / -e", "find /config -d 10.0.0.7", "find /config --with-data"],
-  findWarnings: ({ flags: { name, data } }, words) =>
-    words.filter(({ bare }) => unixWords.test(bare) && [`-n${name}`, `-d${data}`].includes(bare))
-      .map(({ bare }) =>
-        `${bare} is read as ${bare.slice(0, 2)} ${bare.slice(2)}; ` +
-        "unlike Unix's find, this one only lists znodes: see help find"
-      ),
+  check({ flags: { name, data } }, _typed, words) {
+    const word = words.find(({ bare }) => unixWords.test(bare) && [`-n${name}`, `-d${data}`].includes(bare))
+      ?.bare;
+    if (word === undefined) return;
+    throw wrongUsage(
+      `find was not run: it has no ${word}. Unlike Unix's find, it only lists znodes: see help find. ` +
+        `If you mean ${word.slice(0, 2)} ${word.slice(2)}, write the blank`,
+    );
+  },
   async run(call, shell) {
     const path = call.text(0);
     const { client } = shell;

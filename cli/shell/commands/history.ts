@@ -1,5 +1,5 @@
 import { defineCommand } from "../shell_command.ts";
-import { redactSecret } from "../find_command.ts";
+import { redactLine } from "../redact_line.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 
 /** Number of lines that `history` prints, including the `history` command itself. */
@@ -17,7 +17,7 @@ export const historyCommand = defineCommand({
   run(_call, shell) {
     const lines = shell.history.listNewest(shownLines).map(({ number, line }) => ({
       number,
-      line: redactSecret(shell.commands, line),
+      line: redactLine(shell.commands, line, shell.isZkCli ? "logins" : "passwords"),
     }));
     return ({
       text: lines.map(({ number, line }) => `${number} - ${line}`).join("\n"),

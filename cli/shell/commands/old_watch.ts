@@ -1,5 +1,5 @@
 import type { WatchListener } from "../../../mod.ts";
-import { showText } from "../../lib/kit/text/show.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
 import type { Call, OperandSpec, Shell } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 
@@ -9,22 +9,23 @@ const newForms = { ls: "ls [-w] path", get: "get [-s] [-w] path", stat: "stat [-
 const watchWords = /^(?:true|false|watch|\d)$/i;
 
 /**
- * Defines the second operand that ZooKeeper 3.4 uses instead of `-w`. It triggers a warning, since most users
- * who pass a second operand mean another path.
+ * Defines the second operand that ZooKeeper 3.4 uses instead of `-w`. Other words are refused, since most
+ * users who pass a second operand mean another path.
  */
 export function defineOldWatchOperand(name: keyof typeof newForms): OperandSpec {
-  const warning = ({ text }: Word) => {
-    if (watchWords.test(text)) return formatOldWatchWarning(name);
-    const notRead = `${showText(text)} was not read: ${name} takes one path. Run ${name} once per path`;
-    return text.startsWith("/") ? notRead : `${notRead}\n${formatOldWatchWarning(name)}`;
+  const check = (word: Word) => {
+    if (watchWords.test(word.text)) return;
+    throw wrongUsage(
+      `${name} was not run: it takes one path, and not also ${word.quoted}. Run ${name} once per path; for a watch, write -w`,
+    );
   };
-  return { name: "watch", kind: [], optional: true, warning };
+  return { name: "watch", kind: [], optional: true, check, warning: () => formatOldWatchWarning(name) };
 }
 
 type WatchingCall = Pick<Call, "operands"> & { readonly flags: { readonly watch: boolean } };
 
 export function setsWatch({ flags, operands }: WatchingCall): boolean {
-  return flags.watch || (operands.length > 1 && !operands[1].text.startsWith("/"));
+  return flags.watch || operands.length > 1;
 }
 
 export function formatOldWatchWarning(name: keyof typeof newForms): string {

@@ -1,11 +1,9 @@
-import { existsSync } from "node:fs";
 import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { hasData } from "../../lib/subtrees/has_data.ts";
 import { createZnode } from "../create_znode.ts";
 import { dataFlags, defineVersionFlag, ifDifferentFlag } from "../operands.ts";
 import type { ParentsAhead } from "../script/parents_ahead.ts";
-import { describeOperator } from "../script/word_warnings.ts";
 import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
 import { formatStat, statToJson } from "../stat_text.ts";
 
@@ -36,16 +34,9 @@ export const setCommand = defineCommand({
     "set -b /a AAEC",
   ],
   keeps: "path",
-  check({ flags }, [, { text, source }]) {
+  check({ flags }) {
     if (flags.parents && flags.version !== undefined) {
       throw wrongUsage("-p cannot be combined with -v: a znode that is missing has no version");
-    }
-    // Data may begin with <, as XML does.
-    if (text.startsWith("<") && source.unquoted === text && existsSync(text.slice(1))) {
-      throw wrongUsage(
-        `${describeOperator("<")}\nTo read the data from a file, write -f in place of <. ` +
-          "To store this text, put it in single quotes",
-      );
     }
   },
   // A bad-version error reports the current version, which pipelined lines could have changed.

@@ -33,13 +33,10 @@ export async function complete(
   const typed = current?.text ?? "";
   const earlier = current === null ? words : words.slice(0, -1);
   const before = earlier[1]?.bare === "=" ? earlier.slice(2) : earlier;
-  const offer = (candidates: readonly string[], suffix: string): Completion => {
-    const fitting = candidates.filter((each) => each.startsWith(typed));
-    return {
-      hits: [...new Set(fitting)].sort().map((each) => quoteWord(each, openQuote) + suffix),
-      replaced,
-    };
-  };
+  const offer = (candidates: readonly string[], format: (text: string) => string): Completion => ({
+    hits: [...new Set(candidates.filter((each) => each.startsWith(typed)))].sort().map(format),
+    replaced,
+  });
 
   const expected = findExpectedWord(
     commands,
@@ -47,13 +44,13 @@ export async function complete(
     openQuote === null && typed.startsWith("-"),
   );
   if (typeof expected === "object" && expected.length > 0) {
-    return offer(expected.map(({ word }) => word), " ");
+    return offer(expected.map(({ word }) => word), (word) => `${word} `);
   }
   const isPath = expected === "path";
   // Also complete data that begins with a slash: it may be a path.
   if (isPath ? typed.startsWith("/") || place !== null : expected !== "file" && typed.startsWith("/")) {
     const list = async (parent: string) => await listChildren(resolvePath(new Word(parent || "."), place));
-    return offer(await completePath(typed, list).catch(() => []), "");
+    return offer(await completePath(typed, list).catch(() => []), (path) => quoteWord(path, openQuote));
   }
   // Nothing has been typed yet, and every path begins with a slash.
   return isPath && typed === "" ? { hits: ["/"], replaced } : { hits: [], replaced };

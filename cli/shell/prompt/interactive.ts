@@ -10,7 +10,7 @@ import { supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import { lastCloseMs } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
-import { redactSecret } from "../find_command.ts";
+import { redactLine } from "../redact_line.ts";
 import type { LineRunner } from "../line_runner.ts";
 import type { ShellOutput } from "../output.ts";
 import { getStdoutScreen } from "../screen.ts";
@@ -145,7 +145,7 @@ class Terminal implements ShellOutput {
   }
 
   async #onLine(line: string): Promise<void> {
-    if (redactSecret(commandTable, line) === line) this.#history.append(line);
+    if (redactLine(commandTable, line, "passwords") === line) this.#history.append(line);
     const { exitCode } = await this.#runner.runLine({ number: this.#shell.history.length, text: line });
     if (this.#endsInLine) this.print("\n");
     if (exitCode !== 0 && this.#stopsAtFailure && await this.#reader.dropHeldKeys()) {

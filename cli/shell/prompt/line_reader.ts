@@ -191,7 +191,8 @@ export class LineReader {
 function findCommonPrefix(texts: readonly string[]): string {
   let start = texts[0];
   for (const text of texts) while (!text.startsWith(start)) start = start.slice(0, -1);
-  return start;
+  // Names can differ in the middle of an escape such as \x24.
+  return texts.length === 1 ? start : start.replace(/(\\\\)|\\(?:x\w?)?$/g, "$1");
 }
 
 /** Lists texts from left to right, in columns of one width. */

@@ -6,10 +6,10 @@ import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { listAbsoluteWords, type QuotingAdvice } from "../parse_call.ts";
 import type { Word } from "../words.ts";
 import type { Mistake, Scope, Statement } from "./statement.ts";
-import { describeOperator } from "./word_warnings.ts";
+import { describeOperator, operator as refusedOperator } from "./word_mistakes.ts";
 
-/** At the start of a word, or a `;` at its end. Only a lone `<` counts, since XML begins with one. */
-const operator = /^(?:[12]?>|[|&;]|<$)|;$/;
+/** A line that has failed may also be blamed on an operator that is data elsewhere, as in `ls / |grep a`. */
+const operator = new RegExp(`${refusedOperator.source}|^[|&;]`, "s");
 
 /**
  * @param words All words of the line.
@@ -24,36 +24,40 @@ export function explainOperator(
   read: (line: string) => Statement | Mistake | null,
 ): string | null {
   const word = words.find(({ source }) => operator.test(source.unquoted));
-  if (word === undefined || command === null) return null;
+  // The operator may be a part of a password.
+  if (word === undefined || command === null || command.secret || words.some((each) => each.hasPassword)) {
+    return null;
+  }
   const { start, unquoted } = word.source;
   const { 0: found, index } = operator.exec(unquoted)!;
   const at = line.indexOf(unquoted, start) + index;
-  const sentence = describeOperator(found.at(-1)!);
+  const sentence = `This line was not run: ${describeOperator(found)}`;
   const readValid = (text: string) => {
     const statement = read(text);
     return statement === null || "error" in statement ? null : statement;
   };
   const takesData = command.operands.some(({ kind }) => kind === "data");
+  // The operator may be a part of data that lacks its quotes.
+  const { quotingAdvice } = error as QuotingAdvice;
+  const asData = quotingAdvice === undefined ? "" : `\nIf it is data, ${quotingAdvice}`;
   if (found === "<" && takesData) {
-    const withFile = `${line.slice(0, at)}-f${line.slice(at + 1)}`.trim();
-    return readValid(withFile) && `${sentence}\nTo read the data from a file, write: ${withFile}`;
+    const withFile = `${line.slice(0, at)}-f ${line.slice(at + 1).trimStart()}`.trim();
+    return readValid(withFile) && `${sentence}\nTo read the data from a file, write: ${withFile}${asData}`;
   }
   const before = readValid(line.slice(0, at));
   if (before === null) return null;
   // A single command has neither the checks of an open transaction nor the servers of a `connect`.
-  const advice = found === ";" || found === "&"
+  const advice = /^[;&]+$/.test(found)
     ? "Put each command on a line of its own"
     : isInTransaction
     ? "End the line before it. In your system's shell, you can pipe or redirect the output of a whole script"
     : "In your system's shell, with -s for the servers that this session has now, and with its login, run: " +
       `zoon shell ${command.name} ${[...formatArguments(before, place), line.slice(at).trimEnd()].join(" ")}`;
-  // The operator may be a part of data that lacks its quotes.
-  const asData = takesData && !command.secret ? (error as QuotingAdvice).quotingAdvice : undefined;
-  return `${sentence}\n${advice}${asData === undefined ? "" : `\nIf it is data, ${asData}`}`;
+  return `${sentence}\n${advice}${asData}`;
 }
 
 /** Leaves out arguments that may be secret. */
 function formatArguments({ command, words }: Statement, place: string | null): string[] {
-  if (command.secret === true || words.some(({ hasValue }) => hasValue)) return ["…"];
+  if (words.some(({ hasValue }) => hasValue)) return ["…"];
   return listAbsoluteWords(command, words, place).map(quoteForShell);
 }

@@ -1,7 +1,7 @@
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { truncateToWidth } from "../../lib/kit/text/table.ts";
-import { redactSecret } from "../find_command.ts";
 import type { Line, Outcome } from "../line_runner.ts";
+import { redactLine } from "../redact_line.ts";
 import type { Shell } from "../shell_command.ts";
 import type { Interpreter, Report } from "./interpreter.ts";
 
@@ -125,7 +125,7 @@ function formatLineLocation({ number }: Line, name: string | undefined): string 
 
 /** @returns Text such as `line 3 of a.zk: get /a`, without secrets. */
 function describeScriptLine({ commands }: Shell, line: Line, name: string | undefined): string {
-  const text = truncateToWidth(redactSecret(commands, line.text).trim(), 100);
+  const text = truncateToWidth(redactLine(commands, line.text, "data").trim(), 100);
   return `${formatLineLocation(line, name)}: ${text}`;
 }
 

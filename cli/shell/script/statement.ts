@@ -9,7 +9,6 @@ import type { Call, ShellCommand } from "../shell_command.ts";
 import { type Lookup, type SplitLine, splitLine, type Word } from "../words.ts";
 import { explainOperator } from "./operators.ts";
 import { isVariableName } from "./variables.ts";
-import { findWordWarnings, mayNeedWarning } from "./word_warnings.ts";
 
 export interface Statement extends ParsedCall {
   /** The variable that gets the result; null if the result is printed. */
@@ -31,8 +30,6 @@ export interface Mistake {
 export interface Scope extends CallContext {
   readonly commands: readonly ShellCommand[];
   readonly isInTransaction: boolean;
-  /** The variables that are set. */
-  readonly names?: Iterable<string>;
   /** The variables of which some line reads a field. Absent if later lines are not known. */
   readonly namesWithFields?: ReadonlySet<string>;
 }
@@ -74,21 +71,11 @@ export function readWords(
     const context = name === null
       ? scope
       : { ...scope, hasVariable: true, withStat: scope.namesWithFields?.has(name) !== false };
-    const { call, help, words, warnings, valueWarnings } = parseCall(command, rest, context);
+    const parsed = parseCall(command, rest, context);
+    const { call, help } = parsed;
     if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
-    const all = words.some(mayNeedWarning)
-      ? [...words.flatMap((word) => findWordWarnings(word, scope.names ?? [])), ...warnings]
-      : warnings;
-    return {
-      name,
-      command,
-      call,
-      help,
-      words,
-      valueWarnings,
-      warnings: all.length > 1 ? [...new Set(all)] : all,
-    };
+    return { name, command, ...parsed };
   } catch (error) {
     return { name, command, words: rest, error };
   }

@@ -20,15 +20,25 @@ const run = (script: string, ...flags: string[]) =>
   runShell(["-s", fixture.server.address, ...flags], { input: script.replaceAll("DIR", directory) });
 
 test("a warning is printed once with its line, and --strict runs nothing", async () => {
-  const script = "create /shop\ncreate /shop/$env";
+  const script = "create /shop\ncreate /shop/*";
   const strict = await run(script, "--strict", "--var", "ENV=prod");
   expect([strict.code, await fixture.zk.exists("/shop")]).toEqual([2, null]);
   expect(await run(script, "-f", "-", "--var", "ENV=prod")).toEqual({
     code: 0,
-    out: "Created /shop\nCreated /shop/$env\n",
+    out: "Created /shop\nCreated /shop/*\n",
     err: "stdin: warning: No line uses the value of --var ENV\n" +
-      "stdin, line 2: warning: $env is not set, so it stays as it is; did you mean $ENV?\n",
+      "stdin, line 2: warning: * in a path is part of the name, not a pattern; " +
+      "if this is intended, put the path in single quotes\n",
   });
+});
+
+test("a script with a variable that is not set runs no line, and --check needs that variable", async () => {
+  const script = "create /db\nset /db $PASSWORD";
+  const { code, err } = await run(script, "-f", "-");
+  expect([code, await fixture.zk.exists("/db")]).toEqual([2, null]);
+  expect(err).toMatch(/^stdin, line 2: This line was not run: \$PASSWORD is not set; .*\nNothing was run\n$/);
+  expect((await run(script, "--check")).code).toBe(2);
+  expect(await run(script, "--check", "--var", "PASSWORD=x")).toEqual({ code: 0, out: "", err: "" });
 });
 
 test("the client does not repeat the warning of a line that was sent ahead", async () => {
@@ -346,7 +356,7 @@ describe("a script that goes on after a failure", () => {
     const { code, out, err } = await run(script, "--pipeline", "--json");
     expect([code, out.match(/"line":\d/g)]).toEqual([2, ['"line":2', '"line":3']]);
     expect(err).toBe(
-      'The " is never closed\nFailed at line 2: set /a "open\n' +
+      'The " is never closed\nFailed at line 2: set /a ***\n' +
         "Node does not exist: /nowhere\nFailed at line 3: get /nowhere\n2 of 4 lines failed\n",
     );
   });

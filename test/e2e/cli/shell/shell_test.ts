@@ -163,7 +163,7 @@ describe("a script", () => {
     );
     expect(out).toContain("aclVersion = 2\n");
     expect(err).toMatch(
-      /^Insufficient permission : \/a\nNo permission to write \/a; .+\nStopped at line 8: set \/a x\n$/,
+      /^Insufficient permission : \/a\nNo permission to write \/a; .+\nStopped at line 8: set \/a \*\*\*\n$/,
     );
     expect(code).toBe(1);
     // Opened again, so that the end of this test can delete it.

@@ -29,10 +29,11 @@ describe.each(["prompt", "file"] as const)("from a %s", (source) => {
     ["deleteall /app/tmp; ls /app", "Put each command on a line of its own"],
     ["rmr --if-exists '/app/tmp'; ls /app", "Put each command on a line of its own"],
     ["deleteall --if-exists /app/tmp | tee app", "zoon shell deleteall --if-exists /app/tmp | tee app"],
-    ["deleteall /app/tmp > app", "> stays as it is"],
-    ["deleteall /app/tmp <list", "< stays as it is"],
-    ["deleteall --if-exists /app/tmp;ls /app", "; stays as it is"],
-    ["deleteall --if-exists /app/tmp&&ls /app", "& stays as it is"],
+    ["deleteall /app/tmp > app", "> is not an operator"],
+    ["deleteall /app/tmp <list", "< is not an operator"],
+    ["deleteall --if-exists /app/tmp;ls /app", "; is not an operator"],
+    ["deleteall --if-exists /app/tmp&&ls /app", "&& is not an operator"],
+    ["deleteall --if-exists /app/tmp|tee app", "| is not an operator"],
     ["deleteall /app/tmp —dry-run", "—dry-run is not a flag"],
     ["deleteall --if-exists –n /app/tmp", "–n is not a flag"],
     ["cd /app\ndeleteall /app/ tmp", "The space before tmp would delete all of /app\n"],
@@ -46,7 +47,7 @@ describe.each(["prompt", "file"] as const)("from a %s", (source) => {
   });
 
   test.each([
-    ["deleteall /a;b", ["/a;b"]],
+    ["deleteall '/a;b'", ["/a;b"]],
     ["deleteall '/a;b' /app/tmp", ["/a;b", "/app/tmp"]],
     ["v = echo 'a;b'\ndeleteall $v /app/tmp # a; b", ["/a;b", "/app/tmp"]],
     ["deleteall --if-exists /app/tmp '—x' /missing", ["/app/tmp"]],

@@ -367,7 +367,7 @@ describe("as Apache's shell", () => {
     ["get -s /a", 0, "one | cZxid…"],
     ["get -b /a; get -x /a", 0, "b25l | … 6f 6e 65 …"],
     ["get --raw /a; get /a/b", 0, "onebee"],
-    ["find /a -delete", 0, "-delete is read as -d elete…"],
+    ["find /a -delete", 1, "find was not run: it has no -delete…"],
     ["set -v 0 /a x", 1, badVersion],
     ["set -b /a aGk=; get /a", 0, "hi"],
     ["create -s -e /a/; find -e /a", 0, "Created /a/0000000002 | /a/0000000002"],

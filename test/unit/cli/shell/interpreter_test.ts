@@ -3,7 +3,7 @@ import { slowTest } from "../../../kit/quick_run.ts";
 import { AuthFailedError, ConnectionLossError, ErrorCode, NoAuthError, ZkError } from "../../../../mod.ts";
 import { formatZkError } from "../../../../cli/lib/kit/error_text.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
-import { redactSecret } from "../../../../cli/shell/find_command.ts";
+import { redactLine } from "../../../../cli/shell/redact_line.ts";
 import type { ShellHost } from "../../../../cli/shell/shell_state.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn as shellOnClient } from "./shell_on.ts";
@@ -85,7 +85,7 @@ describe("a shell", () => {
   test("gives one JSON value per command, failures included", async () => {
     const { run, seen } = shellOn(new FakeTree().add("/a"), { json: true });
     for (
-      const line of ["create /b \\xff", "get /b", "get /a", "ls -R /", "delete /b", "get /b", "get", "quit"]
+      const line of ['create /b "\\xff"', "get /b", "get /a", "ls -R /", "delete /b", "get /b", "get", "quit"]
     ) {
       await run(line);
     }
@@ -127,15 +127,6 @@ describe("a shell", () => {
     expect(seen.err).toContain("'get path [watch]' has been deprecated");
     expect(seen.err).toContain("'delete path [version]' has been deprecated");
   });
-
-  test.each(["get", "stat", "ls"])(
-    "%s says that a second path was not read, and sets no watch",
-    async (name) => {
-      const { run, seen, shell } = shellOn(new FakeTree().add("/a", "/b"));
-      expect([await run(`${name} /a /b`), shell.hasWatched]).toEqual([0, false]);
-      expect(seen.err).toBe(`/b was not read: ${name} takes one path. Run ${name} once per path\n`);
-    },
-  );
 
   test("find --with-data prints one line or one object for each znode", async () => {
     const tree = new FakeTree().add("/c");
@@ -203,9 +194,9 @@ describe("history", () => {
     await run("history");
     expect(seen.out).not.toContain("secret");
     expect(seen.out).toContain("0 - addauth digest ***");
-    expect(redactSecret(commandTable, "  addauth digest x")).toBe("addauth digest ***");
-    expect(redactSecret(commandTable, "id = digest bob:secret")).toBe("id = digest ***");
-    expect(redactSecret(commandTable, "get /addauth")).toBe("get /addauth");
+    expect(redactLine(commandTable, "addauth digest x", "logins")).toBe("addauth digest ***");
+    expect(redactLine(commandTable, "id = digest bob:secret", "logins")).toBe("id = digest ***");
+    expect(redactLine(commandTable, "get /addauth", "logins")).toBe("get /addauth");
   });
 });
 

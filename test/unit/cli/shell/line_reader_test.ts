@@ -14,8 +14,9 @@ const columns = 20;
 const [tab, enter, backspace, left, home] = ["\t", "\r", "\x7f", "\x1b[D", "\x01"];
 const [ctrlC, ctrlD, ctrlK, ctrlU, ctrlW] = ["\x03", "\x04", "\x0b", "\x15", "\x17"];
 
+const children: Record<string, string[]> = { "/jobs": ["old"], "/x": ["a$", "a&"] };
 const completeLine = (line: string) =>
-  complete(line, commandTable, (path) => Promise.resolve(path === "/jobs" ? ["old"] : []));
+  complete(line, commandTable, (path) => Promise.resolve(children[path] ?? []));
 
 /** A prompt. A command runs until the test calls `reader.read`, and Tab waits until it calls `answerTab`. */
 class Prompt {
@@ -189,6 +190,12 @@ describe("after the prompt has left the screen", () => {
 test("a paste is drawn once, also before the end of the line", () => {
   const prompt = new Prompt("xterm").endCommand().type('""', left, ...Array(50).fill("x".repeat(100)));
   expect(prompt.output.match(/x/g)).toHaveLength(5000);
+});
+
+test("Tab inserts no part of an escape in which the names differ", async () => {
+  const prompt = new Prompt("xterm").endCommand().type("get /x/", tab);
+  await prompt.answerTab();
+  expect(prompt.type(enter).ran).toEqual(["get /x/a"]);
 });
 
 describe("while Tab waits", () => {

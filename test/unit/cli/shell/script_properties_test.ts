@@ -81,7 +81,7 @@ describe("whatever a value holds", () => {
     forSeeds((chance) => {
       const [v, w] = [bytesOf(chance), bytesOf(chance)];
       const joined = Uint8Array.from([0x2d, ...v, 0xff, ...w, ...Buffer.from("😀")]);
-      expect(statement("set /a -${v}\\xff$w😀 # comment", { v, w }).call.data).toEqual(joined);
+      expect(statement('set /a "-${v}\\xff"$w😀 # comment', { v, w }).call.data).toEqual(joined);
       expect(statement(`wait /a ${chance.pick(["--data $v", "--data=$v"])}`, { v }).call.flags.data).toEqual(
         { data: v, isTyped: false },
       );

@@ -59,15 +59,6 @@ describe("an empty value", () => {
   });
 });
 
-test("each unset name of a word gets one warning, however often it occurs", async () => {
-  const json = `[${'{"$ref":"\\$id","$idle":1},'.repeat(20_000)}0]`;
-  expect(await findingsOf(`set /a ${json}`)).toEqual([
-    expect.stringContaining("$ref is not set"),
-    expect.stringContaining("\\$id keeps its backslash"),
-    expect.stringContaining("$idle is not set"),
-  ]);
-});
-
 test.each([["a.json.gz", "gzip"], ["a.ZST", "zstd"], ["a.gz.json", null]])(
   "an export to %s is plain JSON, also with --strict, and names the program that compresses: %p",
   async (name, program) => {
@@ -82,34 +73,13 @@ test.each([["a.json.gz", "gzip"], ["a.ZST", "zstd"], ["a.gz.json", null]])(
 
 describe("a warning", () => {
   test.each([
-    ["set /a $V", "$V is not set, so it stays as it is; did you mean $v?"],
-    [String.raw`set /a "\$other"`, "keeps its backslash"],
-    ['create /"web" x', 'The " inside a word'],
-    ["set /a key='x'", "The ' inside a word"],
-    [String.raw`set /a C:\x64`, "one byte"],
-    [String.raw`set /a "C:\temp"`, "\\t in double quotes"],
-    [String.raw`set /a "\d+\t"`, "\\t in double quotes"],
-    [String.raw`set /a "{\"a\":\"x\ny\"}"`, "\\n in double quotes"],
-    ["set /a \\", "does not join"],
-    ['set /a "$(date)"', "$( stays"],
-    ["set /a ${v:-80}", "${v:-80} stays"],
-    ["set /a $1", "$1 stays"],
-    ["set /a `date`", "` stays"],
-    ["create /a;create /b", "; stays"],
-    ["echo a > file", "> stays"],
-    ["create /a/{x,y}", "{x,y} is not expanded"],
-    ["deleteall --if-exists /a/*", "not a pattern"],
-    ["set /a <DIR/missing", "< stays as it is"],
-    ["find /a -name 'b*' -delete", "-delete is read as -d elete"],
-    ["find /a -depth", "-depth is read as -d epth"],
-    ["find /a -not -e", "-not is read as -n ot"],
-    ["find -newermt /a", "-newermt is read as -n ewermt"],
-    ["create /a #comment", "not a comment"],
+    ["deleteall /a/*", "not a pattern"],
+    ["export /a #out", "not a comment"],
+    ["delete /a 3", "deprecated"],
     ["deleteall /tenants/$v", "$v has a slash"],
     ["cd /tenants\ndeleteall $v", "$v has a slash"],
     ["root = echo /\ndeleteall $root", "names the root"],
     ["t = echo /etc\ncd /tenants\ndeleteall $t", "is not relative to the znode set by cd"],
-    ["ls /a /b", "/b was not read"],
     ["ls /a true", "deprecated"],
     ["create /a x digest:bob:secret:r", "lets nobody in"],
     ["wait /ready\ncreate /a -f DIR/later", "Cannot read"],
@@ -155,7 +125,6 @@ test.each([
   ["begin\nx = create /b\nrollback\necho $x", "4 mistake: $x has no value"],
   ["begin\ncreate /a -f DIR/missing\ncommit", "2 mistake: Cannot read"],
   ["import /a DIR/a.json.gz", `1 mistake: ${directory}/a.json.gz is compressed. Unpack it into a pipe`],
-  ["set /a <DIR/text", "1 mistake: < stays as it is"],
   ["set /a -f DIR", "1 mistake: Cannot read"],
   ["import /a DIR/text", "1 mistake: This is not JSON"],
   ["export /a DIR/missing/a.json", "1 mistake: Cannot write"],
@@ -176,7 +145,7 @@ test.each([
 });
 
 describe("an operator of the system's shell", () => {
-  const sentence = "stays as it is: a line has one command, and no redirection";
+  const sentence = "is not an operator here: a line has one command, and no redirection";
   const outside = "with -s for the servers that this session has now, and with its login, run: zoon shell";
 
   test.each([
@@ -187,20 +156,19 @@ describe("an operator of the system's shell", () => {
     ["get /a | jq .", "|", `${outside} get /a | jq .`],
     ["get /a > f", ">", `${outside} get /a > f`],
     ["get /a >>f 2>&1", ">", `${outside} get /a >>f 2>&1`],
-    ["get /a 2> f", ">", `${outside} get /a 2> f`],
+    ["get /a 2> f", "2>", `${outside} get /a 2> f`],
     ["ls / |grep -v 'a b'", "|", `${outside} ls / |grep -v 'a b'`],
     ['get -s "/a b" | head', "|", `${outside} get -s '/a b' | head`],
     ["cd /app\nget port | jq .", "|", `${outside} get /app/port | jq .`],
     ["cd /app\nls | grep -e x", "|", `${outside} ls /app | grep -e x`],
     ["import /a -f < a.json", "<", `${outside} import /a -f < a.json`],
     ["get /$v | jq .", "|", `${outside} get … | jq .`],
-    ["addauth digest bob:pw > f", ">", `${outside} addauth … > f`],
     ["set /a x | y", "|", 'put data with spaces in quotes: set /a "x | y"'],
     ["get /a; get /b", ";", "Put each command on a line of its own"],
-    ["delete /a && delete /b", "&", "Put each command on a line of its own"],
+    ["delete /a && delete /b", "&&", "Put each command on a line of its own"],
   ])("is named in %j", async (script, operator, advice) => {
     const [finding] = await findingsOf(script, script.includes("$v") ? { v: "secret" } : {});
-    expect(finding).toContain(`mistake: ${operator} ${sentence}\n`);
+    expect(finding).toContain(`mistake: This line was not run: ${operator} ${sentence}\n`);
     expect(finding).toContain(advice);
   });
 
@@ -217,6 +185,7 @@ describe("an operator of the system's shell", () => {
     "get /a $v jq",
     "get /a b c # d | e",
     "gte /a | jq",
+    "echo >=1 a=1;b=2; $unset",
   ])("is not blamed in %j", async (script) => {
     const findings = await findingsOf(script, script.includes("$v") ? { v: "|" } : {});
     expect(findings).toEqual([expect.stringContaining("mistake")]);

@@ -1,0 +1,38 @@
+/** Cuts a line before its first word that may be secret. The line need not be valid. */
+import { findCommand } from "./find_command.ts";
+import { findFlag } from "./parse_call.ts";
+import type { ShellCommand } from "./shell_command.ts";
+import { splitLine, variables, type Word } from "./words.ts";
+
+/** What to hide. Each level includes the ones before it. */
+type Level = "logins" | "passwords" | "data";
+
+/** @returns The line with `***` in place of its end; the same line if it has nothing to hide. */
+export function redactLine(commands: readonly ShellCommand[], line: string, level: Level): string {
+  const all = splitLine(line).words;
+  const [name, ...words] = all.slice(all[1]?.text === "=" ? 2 : 0);
+  const command = findCommand(commands, name?.text ?? "");
+  const findValueName = (word: Word | undefined) => command && findFlag(command, word?.text ?? "")?.value;
+  const [first, second] = words.filter((word, at) =>
+    !word.bare.startsWith("-") && !findValueName(words[at - 1])
+  );
+  const mayBeLogin = ({ text }: Word) => /^(?!\/).*:/.test(text);
+  const takesData = command === null || command.literal ||
+    command.operands.some(({ kind }) => kind === "data");
+  const isHidden = (word: Word, at: number) => {
+    // Only the scheme of `addauth` is shown.
+    if (command?.secret) return word !== first || second === undefined || mayBeLogin(word);
+    if (level === "logins") return false;
+    // An unknown command may be a misspelt `addauth`.
+    if (command === null && mayBeLogin(word)) return true;
+    // Data such as digest:sha256:… has no permissions at its end.
+    const isData = takesData && word === second && !/:[cdrwa]+$/.test(word.text);
+    if (command?.operands.at(-1)?.name === "acl" && word.hasPassword && !isData) return true;
+    const isVariable = word.source.unset.length > 0 && word.text.replace(variables, "") === "";
+    if (level !== "data" || isVariable) return false;
+    const isDataFlag = findValueName(words[at - 1]) === "text" || word.text.startsWith("--data=");
+    return isDataFlag || (takesData && word !== first && at > words.indexOf(first));
+  };
+  const hidden = words.find(isHidden);
+  return hidden === undefined ? line : `${line.slice(0, hidden.source.start)}***`;
+}

@@ -1,0 +1,158 @@
+/**
+ * The language looks like bash, so people type what they would type there. A line is refused if bash would do
+ * something with a word that this shell does not: expand a `$` or a backtick, redirect, start a second
+ * command, or drop a quote or a backslash. Ordinary data has these characters, too: URLs, XML, JSON, regular
+ * expressions. So each rule matches only the form that is almost surely a mistake. Single quotes make any
+ * word data.
+ *
+ * A word may have a million characters, so each pattern must take linear time.
+ */
+import { findClosestWord } from "../../../src/base/nearest.ts";
+import { isEscapedByTab, type Source, variables } from "../words.ts";
+
+/** A pattern, and the message for the text that it matches. */
+type Rule = readonly [RegExp, (found: string) => string];
+
+/** What a word names. A chroot counts as a path. */
+export type WordRole = "path" | "file" | "other";
+
+export const asText = "put the word in single quotes";
+
+export function describeOperator(operator: string): string {
+  return `${operator} is not an operator here: a line has one command, and no redirection`;
+}
+
+/** Matches the operator in `&&`, `>file`, `2>&1`, `<file` and `1;`, but not in `>=1`, `<a>` or `a=1;b=2;`. */
+export const operator = /^[;&|<>]+$|^(?:\d*|&)>(?!=)|^\d*<(?!=|[^>]*>)|;$(?<!;.*;)|&$(?<!&.*&)/s;
+
+const explainOperator = (found: string) => `${describeOperator(found)}; if it is data, ${asText}`;
+const explainQuote = (found: string) =>
+  `the ${found} inside a word would stay; put quotes around the whole word`;
+const explainBackslash = (found: string) => `the \\ of ${found} would stay; to write this text, ${asText}`;
+const explainPattern = (found: string) =>
+  `${found} is not expanded here; if it is part of the name, ${asText}`;
+
+const jsonRules: readonly Rule[] = [
+  [operator, explainOperator],
+  [
+    /\\x[0-9a-fA-F]{2}/,
+    (found) => `${found} would be one byte; use double quotes for the byte, or single quotes for the text`,
+  ],
+];
+
+const otherRules: readonly Rule[] = [
+  [/\\[$;&|<>"']/, explainBackslash],
+  ...jsonRules,
+  // As in $'a\n'. After another quote it is data, as in {'end':'a$'}.
+  [/\$(?=["'])(?<=^[^"']*)./, explainQuote],
+  [/\\$(?<!\\.*\\)/s, () => `a \\ at the end does not join two lines; if it is data, ${asText}`],
+];
+
+const pathRules: readonly Rule[] = [
+  ...otherRules,
+  [/;|&&|\|\|/, explainOperator],
+  // A single apostrophe is part of a name, as in /users/O'Brien.
+  [/"|(?<=\/)'|'(?=.*')/s, explainQuote],
+  [/\{(?=[^{}]*(?:,|\.\.))[^{}]*\}/, explainPattern],
+];
+
+const rulesByRole: Readonly<Record<WordRole, readonly Rule[]>> = {
+  other: otherRules,
+  path: pathRules,
+  file: [...pathRules, [/^~(?=[\w.-]*\/|$)/, explainPattern]],
+};
+
+/** Most words have none of the characters that the rules look for. */
+const special = /[$`\\"';|&<>{~]/;
+/** Matches a variable, or else an expansion that only bash has. */
+const expansions = new RegExp(`${variables.source}|\\$[{\\d(@*#?$!-]|\``, "g");
+/** Matches a key such as `"$ref":`, also with escaped quotes. */
+const jsonKey = /"\$[A-Za-z_][\w.-]*(?=\\?"\s*:)/g;
+const quotedJson = /^[[{](?:[[{\s]|\\[nrt])*\\"/;
+
+/**
+ * @param names The names of the variables that are set.
+ * @returns What bash would do differently with a word, and the remedy; undefined if the word may run.
+ */
+export function findWordMistake(source: Source, role: WordRole, names: Iterable<string>): string | undefined {
+  if (!special.test(source.unquoted) && !special.test(source.quoted)) return undefined;
+  const unset = new Set(source.unset);
+  const quoted = maskEscapes(source.quoted, /\\\\|\\x(?:24|60)/g);
+  const unquoted = maskEscapes(source.unquoted, /\\[\\ \t]|\\x[0-9a-f]{2}/g)
+    .replace(/^\\["']/, (escape) => source.isQuoted ? escape : "%");
+  const isJson = role === "other" && /^[[{][^\\"]*"/.test(unquoted);
+  const rules = isJson ? jsonRules : rulesByRole[role];
+  return findExpansion(quotedJson.test(quoted) ? quoted.replace(jsonKey, '"') : quoted, unset, names) ??
+    findExpansion(isJson ? unquoted.replace(jsonKey, '"') : unquoted, unset, names) ??
+    applyRules([[/\\\$/, explainBackslash]], quoted.replace(variables, "%")) ??
+    findUnintendedEscape(source.quoted) ??
+    applyRules(
+      source.isQuoted ? [[/["']/, explainQuote], ...rules] : rules,
+      unquoted.replace(variables, "%"),
+    );
+}
+
+/** Hides escapes from the rules. A `\\` stays visible as one backslash, which escapes nothing. */
+function maskEscapes(typed: string, escapes: RegExp): string {
+  return typed.replace(escapes, (escape) => {
+    if (escape === "\\\\") return "\\%";
+    return escape[1] !== "x" || isEscapedByTab(escape) ? "%" : escape;
+  });
+}
+
+function applyRules(rules: readonly Rule[], typed: string): string | undefined {
+  for (const [pattern, explain] of rules) {
+    const found = pattern.exec(typed);
+    if (found !== null) return explain(found[0]);
+  }
+}
+
+function findExpansion(
+  typed: string,
+  unset: ReadonlySet<string>,
+  names: Iterable<string>,
+): string | undefined {
+  for (const [found, backslash, , bareName, nameInBraces] of typed.matchAll(expansions)) {
+    const name: string | undefined = bareName ?? nameInBraces;
+    if (name === undefined) {
+      return `bash expands ${found}, but this shell only $name and \${name}; if it is data, ${asText}`;
+    }
+    if (unset.has(name)) return describeUnsetVariable(name, backslash !== "", names);
+  }
+}
+
+/**
+ * Escapes in double quotes are usually intended. The exceptions are a Windows path, a word with other
+ * backslashes, such as a regular expression, and the inside of a JSON string.
+ */
+function findUnintendedEscape(quoted: string): string | undefined {
+  const isJson = quotedJson.test(quoted);
+  let isInString = false;
+  // In YAML, a line feed follows a key.
+  let isSuspect = /(?<![A-Za-z])[A-Za-z]:\\(?![\\"]|n\b|x24|x60)/.test(quoted);
+  let first: string | undefined;
+  const escapes = /\\\\\\[\\"]|\\(?:([ntr0]|x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4})|.)/g;
+  for (const [escape, known] of quoted.matchAll(escapes)) {
+    if (escape === '\\"') isInString = isJson && !isInString;
+    else if (known === undefined) isSuspect ||= /\w/.test(escape);
+    else if (known !== "x24" && known !== "x60") {
+      first ??= escape;
+      isSuspect ||= isInString;
+    }
+  }
+  if (!isSuspect || first === undefined) return undefined;
+  return `${first} in double quotes would be one character; to keep the backslash, use single quotes`;
+}
+
+function describeUnsetVariable(name: string, isEscaped: boolean, names: Iterable<string>): string {
+  if (isEscaped) {
+    return `\\$${name} would keep its backslash, since $${name} is not set; for the text $${name}, use single quotes`;
+  }
+  // Any two one-letter names are similar, so suggest one only if it differs just in case.
+  const near = findClosestWord(
+    name,
+    [...names].filter((each) => name.length > 1 || each.toLowerCase() === name.toLowerCase()),
+  );
+  const advice = near === null ? `--var ${name}=VALUE sets it.` : `did you mean $${near}?`;
+  return `$${name} is not set; ${advice} If it is data, ${asText}`;
+}

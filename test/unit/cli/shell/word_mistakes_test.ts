@@ -1,0 +1,240 @@
+/** A line is refused if bash would do something with it that this shell does not. All else is data. */
+import { describe, expect, test } from "bun:test";
+import { commandTable } from "../../../../cli/shell/command_table.ts";
+import { complete } from "../../../../cli/shell/prompt/completion.ts";
+import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
+import { readLine } from "../../../../cli/shell/script/statement.ts";
+import { Variables } from "../../../../cli/shell/script/variables.ts";
+import { quoteWord } from "../../../../cli/shell/words.ts";
+import { Chance } from "../../../kit/chance.ts";
+import { countCases } from "../../../kit/quick_run.ts";
+import { MemoryServer } from "../memory_server.ts";
+import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
+import { shellOn } from "./shell_on.ts";
+
+const given = new Map([["v", "1"]]);
+const scope = { commands: commandTable, isLine: true, isInTransaction: false, place: "/" };
+const read = (line: string) => readLine(line, new Variables(given).lookup, scope)!;
+const splitRows = (text: TemplateStringsArray) =>
+  text.raw[0].replaceAll("%", "`").replaceAll("@{", "${").trim().split("\n").map((row) =>
+    row.trim().split(/ {2,}/)
+  );
+
+// In these tables, % stands for a backtick, and @{ for the start of a variable in braces.
+const refused = splitRows`
+  set /a $PASSWORD                        $PASSWORD is not set; --var PASSWORD=VALUE sets it
+  set /a $V                               did you mean $v?
+  set /a @{name}                          $name is not set
+  set /a "x $name"                        $name is not set
+  set /a \$name                           would keep its backslash
+  set /a "\$name"                         would keep its backslash
+  set /a Outer$Inner                      $Inner is not set
+  set /a {"a":"$name"}                    $name is not set
+  set /a ["$name"]                        $name is not set
+  set /a {"$ref":"#/$defs/a"}             $defs is not set
+  set /a {"$ref":"$ref"}                  $ref is not set
+  set /a {"@{key}":1}                     $key is not set
+  set /a {"\$ref":1}                      would keep its backslash
+  set /a "{\"a\": \"$name\"}"             $name is not set
+  get $path                               $path is not set
+  wait /a --data=$name                    $name is not set
+  set /a "$(date)"                        bash expands $(
+  set /a @{v:-80}                         bash expands @{
+  set /a "costs $5"                       bash expands $5
+  set /a $2b$10$abc                       bash expands $2
+  set /a $@                               bash expands $@
+  set /a $?                               bash expands $?
+  set /a $$                               bash expands $$
+  set /a $$v                              bash expands $$
+  set /a {"a":"$1"}                       bash expands $1
+  set /a %date%                           bash expands %
+  set /a "%date%"                         bash expands %
+  set /a $'a\n'                           the $' inside a word
+  echo a && echo b                        && is not an operator
+  echo a | cat                            | is not an operator
+  create /a &                             & is not an operator
+  set /a 1;                               ; is not an operator
+  set /a 1&                               & is not an operator
+  set /a "a;b";                           ; is not an operator
+  set /a {"a":1};                         ; is not an operator
+  create /a;create /b                     ; is not an operator
+  create /a&&create /b                    && is not an operator
+  create /a||true                         || is not an operator
+  cd /a;b                                 ; is not an operator
+  create /a >file                         > is not an operator
+  echo a >>file                           > is not an operator
+  create /a 2>&1                          2> is not an operator
+  create /a &>file                        &> is not an operator
+  set /a <file                            write: set /a -f file
+  set /a <<EOF                            < is not an operator
+  create /"$v"                            the " inside a word
+  create /'x y'                           the ' inside a word
+  create /a'x'                            the ' inside a word
+  create /app-"my name"                   the " inside a word
+  export /a day-"$v".json                 the " inside a word
+  connect zk1:2181/"$v"                   the " inside a word
+  set /a "a"/"b"                          the " inside a word
+  set /a 'it'\''s'                        the ' inside a word
+  set /a a\;b                             the \ of \;
+  set /a a\|b                             the \ of \|
+  set /a {\"a\":1}                        the \ of \"
+  set /a [\"a\"]                          the \ of \"
+  set /a it\'s                            the \ of \'
+  set /a "5\$"                            the \ of \$
+  set /a "\$5"                            single quotes
+  set /a \                                does not join two lines
+  set /a one\                             does not join two lines
+  set /a C:\x64                           \x64 would be one byte
+  set /a \xff                             \xff would be one byte
+  set /a "C:\temp"                        \t in double quotes
+  set /a "C:\new"                         \n in double quotes
+  set /a "\d\t"                           \t in double quotes
+  set /a "{\"a\":\"x\ny\"}"               \n in double quotes
+  create /{a,b}                           {a,b} is not expanded
+  create /{1..3}                          {1..3} is not expanded
+  export /a ~/out/                        ~ is not expanded
+  set /a -f ~/data                        ~ is not expanded
+  deleteall --if-exists /a/*              not a pattern
+  delete --if-exists /a/b*                not a pattern
+  wait --gone /a/*                        not a pattern
+  wait --children 0 /a/*                  not a pattern
+  get /a /b                               it takes one path
+  ls /a b                                 it takes one path
+  stat /a /b                              it takes one path
+  find /a -name 'b*' -delete              it has no -delete
+  find /a -not -e                         it has no -not
+  find -newermt /a                        it has no -newermt
+`;
+
+/** A word, and its data if that differs. */
+const stored = splitRows`
+  {"$ref":"a"}
+  [{"$gt":1},{"$lt":2}]
+  "{ \"$schema\" : 1 }"                   { "$schema" : 1 }
+  ^\d+$
+  $.a
+  $[0]
+  {'end':'a$'}
+  k=v;x=y
+  a=1;b=2;
+  jdbc:mysql://db/x?a=1&b=2
+  a|b
+  >=1.2
+  <=5
+  a->b
+  <a>b</a>
+  <default>
+  O'Brien
+  k="v"
+  {'a':1}
+  {"a":"x\"y;\\"}
+  C:\temp
+  C:\temp\
+  \\host\share
+  CORP\ann
+  \d+\.\d+
+  {a,b}
+  ~/bin
+  #red
+  *
+  \$v                                     $v
+  "$v;"                                   1;
+  "a > b && c"                            a > b && c
+  "\x41\x24x\x60"                         A$x%
+  "\d\x24"                                \d$
+  "C:\\temp"                              C:\temp
+  '$x %y% \; "C:\temp";'                  $x %y% \; "C:\temp";
+`;
+
+describe.each(["file", "prompt"] as const)("from a %s", (source) => {
+  test.each(refused)("%s is refused", async (line, message) => {
+    const tree = new FakeTree().add("/a");
+    const { run, seen } = shellOn(fakeZooKeeper(tree), { source }, given);
+    expect([await run(line), tree.requests, seen.out]).toEqual([2, [], ""]);
+    expect(seen.err).toContain(message);
+    expect(seen.err).toContain(" was not run: ");
+  });
+});
+
+test("the check of a script takes each of those lines for a mistake", async () => {
+  const [findings] = await checkScripts(
+    [["cd /", "echo $v", ...refused.map(([line]) => line)]],
+    commandTable,
+    given,
+  );
+  expect(findings.map(({ line, isMistake }) => isMistake && line)).toEqual(refused.map((_, at) => at + 3));
+});
+
+test.each([
+  ...stored.map(([word, data = word]) => [word, data]),
+  [String.raw`"a\tb"`, "a\tb"],
+  [String.raw`"a:\n  b: 1"`, "a:\n  b: 1"],
+  [String.raw`"{\"a\": \"x\\\"y\"}\n"`, '{"a": "x\\"y"}\n'],
+])("%s is stored without a warning", async (word, data) => {
+  const client = await new MemoryServer().connect();
+  const { run, seen } = shellOn(client, {}, given);
+  expect([await run(`set -p /a ${word}`), seen.err, (await client.getData("/a")).text]).toEqual([
+    0,
+    "",
+    data,
+  ]);
+});
+
+test.each(["/a&b", "/a|b", "/users/O'Brien", "/{shard}", "/~", "/CORP\\ann"])("%s is a path", (path) => {
+  expect(read(`create ${path}`)).toMatchObject({ call: { operands: [{ text: path }] }, warnings: [] });
+});
+
+test.each(["get /a /b", "ls /a b", "find /a -delete"])(
+  "a single command refuses an extra operand: %s",
+  async (line) => {
+    const { interpreter, seen } = shellOn(fakeZooKeeper(new FakeTree().add("/a")), { source: "words" });
+    expect([await interpreter.runWords(line.split(" ")), seen.out]).toEqual([2, ""]);
+  },
+);
+
+test("an operator that may be data gets both remedies", () => {
+  expect(read("set /a k=v;")).toMatchObject({
+    error: {
+      message: expect.stringMatching(/line of its own\nIf it is data, put the word in single quotes$/),
+    },
+  });
+});
+
+test.each(["set /a '$x' y", 'set /a \\x60a "b\\tc"'])("the advice for %s can run", (line) => {
+  const { error } = read(line) as { error: Error };
+  expect(read(/in quotes: (.*)/.exec(error.message)![1])).toHaveProperty("call");
+});
+
+test("each completion of Tab is accepted, and names its znode", async () => {
+  const pieces = [..." \"'\\$`;&|<>{},*#~=-:!(anxtC1é", "..", "$v", "${v}", "\\x41", "&&", "C:\\", '{"'];
+  for (let seed = 1; seed <= countCases(20_000); seed++) {
+    const chance = new Chance(seed);
+    const name = Array.from({ length: chance.whole(1, 6) }, () => chance.pick(pieces)).join("");
+    if (name === "..") continue;
+    const command = chance.pick(["get", "deleteall --if-exists", "wait --gone"]);
+    const [quote, start] = [chance.pick(["", '"', "'"]), chance.pick(["", "/"])];
+    const list = (path: string) => Promise.resolve(path === "/" ? [name] : []);
+    const { hits: [hit] } = await complete(`${command} ${quote}${start}`, commandTable, list, "/");
+    expect(read(`${command} ${hit}${quote && hit[0]}`), `seed ${seed}: ${hit}`)
+      .toMatchObject({ call: { operands: [{ text: `/${name}` }] }, warnings: [] });
+    expect(read(`set /a ${quoteWord(name)}`), `seed ${seed}`).toMatchObject({
+      call: { data: new TextEncoder().encode(name) },
+    });
+  }
+});
+
+// With a pattern that takes quadratic time, such a word would take hours.
+test.each(['{"$ref":1},', '"$a', "${a.", '$"', "{", "{a,", "<", "1", ";", "'", "\\", "\\ ", " ", "[ "])(
+  "a word of a million characters is checked in linear time: %s",
+  (piece) => {
+    const text = piece.repeat(1_000_000 / piece.length);
+    const isOneWord = !/^\[? $/.test(piece);
+    for (
+      const line of isOneWord
+        ? [`set /a [${text}x`, `set /a ${text}x`, `get /${text}x`]
+        : [`set /a "[${text}$."`]
+    ) {
+      expect(read(line).command).not.toBeNull();
+    }
+  },
+);
