@@ -108,6 +108,7 @@ export async function planDirectory(
     const plan = { directory, root, files, changes };
     if (!options.deleteOthers) refuseUnknownFiles(plan, others, znodes);
     else if (znodes.length === 1 && others.length > 0) throw refuseEmptySource(plan);
+    else if (![...present.keys()].some((path) => files.has(path))) refuseOtherDirectory(plan, others);
     return plan;
   } catch (error) {
     throw explainFileError(error, directory, "Nothing was written");
@@ -268,6 +269,19 @@ function refuseEmptySource({ root, directory }: DirectoryPlan): CliError {
   return wrongUsage(
     `The source is empty: ${showText(root)} has no children that can be exported as files, ` +
       `so --delete refuses it. Nothing was written to ${showText(directory)}`,
+  );
+}
+
+/**
+ * A directory that shares no name with the subtree is usually the wrong one. If it has only files, it may be
+ * the earlier export of a queue.
+ */
+function refuseOtherDirectory({ root, directory }: DirectoryPlan, others: readonly FileChange[]): void {
+  const paths = others.filter(({ isDirectory }) => isDirectory).map(({ path }) => path);
+  if (paths.length === 0) return;
+  throw wrongUsage(
+    `${showText(directory)} shares no name with ${showText(root)}, so --delete refuses to delete ` +
+      `${formatShortList(paths)}. Nothing was written; name an earlier export, or an empty directory`,
   );
 }
 

@@ -9,7 +9,7 @@ import { isReservedPath } from "../kit/explain_refusal.ts";
 import { hasHiddenHash, isOpenAcl } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
 import { fetchAcl, findLockout, findViolatedIdSyntax, isAuthEntry, isSameAcl } from "./acls.ts";
-import { type Exposure, exposures, findExposedZnodes } from "./exposed_data.ts";
+import { type Exposure, exposures, findExposedZnodes, findExposureRefusal } from "./exposed_data.ts";
 import { hasOwnEntries, LimitedParents, withoutOwnEntries } from "./limited_parents.ts";
 import type { Logins } from "./logins.ts";
 import { newZnode, type PendingWrites, type TargetZnode, toTargetZnode } from "./pending_writes.ts";
@@ -63,6 +63,8 @@ export interface PlanOptions {
    * missing parents of the target are created.
    */
   readonly isDirectory?: boolean;
+  /** The path that the source was exported or saved from. A directory has none. */
+  readonly sourcePath?: string;
   /** True to refuse an ACL that grants access to nobody. A copy from a server only gets a warning. */
   readonly refusesLockout?: boolean;
   /** True to read the data and ACLs of the znodes that the plan replaces or deletes, for display. */
@@ -129,10 +131,12 @@ class Planner {
     if (znodes.some(({ acl }) => acl.some(isAuthEntry))) this.#users = await this.#parents.readUsers();
     let changes = await this.#listChanges(sources);
     if (deleteOthers) this.#refuseEmptySource(znodes, changes);
-    const refusal = this.#findChildOfEphemeral(changes) ?? this.#findLockout(changes);
+    let refusal = this.#findLossAtRoot(sources, changes) ?? this.#findChildOfEphemeral(changes) ??
+      this.#findLockout(changes);
     if (acls === "inherit") changes = await this.#inheritAcls(changes);
     const { counters, warnings } = planCounters(sources, changes, this.#foundParents);
     const exposed = await findExposedZnodes(sources, changes, (path) => this.#peekAcl(path), signal);
+    if (acls === "compare") refusal ??= findExposureRefusal(exposed);
     return await completePlan(this.#client, {
       changes,
       counters,
@@ -194,6 +198,29 @@ class Planner {
     );
   }
 
+  /** The target `/` is often `/$UNSET`. The top-level znodes that the source lacks belong to others then. */
+  #findLossAtRoot(sources: readonly SourceZnode[], changes: readonly Change[]): CliError | undefined {
+    const { deleteOthers, isDirectory, sourcePath = "/" } = this.#options;
+    if (!deleteOthers || withChroot(this.#client.chroot, this.#target) !== "/") return undefined;
+    const listPaths = (kind: Change["action"]) =>
+      changes.filter(({ action }) => action === kind).map(({ path }) => path);
+    const wanted = new Set(sources.map(({ path }) => path));
+    const created = new Set(listPaths("create"));
+    const kept = [...wanted].filter((path) => /^\/[^/]+$/.test(path) && !created.has(path));
+    // A top-level znode above an ephemeral one stays, but loses the rest of its subtree.
+    const lost = [
+      ...new Set(listPaths("delete").map((path) => path.split("/", 2).join("/"))).difference(wanted),
+    ].sort();
+    if (lost.length === 0 || (isDirectory ? kept.length >= lost.length : sourcePath === "/")) {
+      return undefined;
+    }
+    const source = isDirectory ? "lacks most top-level znodes" : `is a copy of ${showText(sourcePath)}`;
+    return wrongUsage(
+      `The target is /, and the source ${source}, so --delete refuses to delete ${formatShortList(lost)}. ` +
+        "Nothing was written; check the target path. If / is right, remove those znodes with deleteall first",
+    );
+  }
+
   #findChildOfEphemeral(changes: readonly Change[]): CliError | undefined {
     const { path } =
       changes.find(({ action, path }) =>
@@ -220,7 +247,7 @@ class Planner {
     exposed: ReadonlyMap<string, Exposure>,
     isRefused: boolean,
   ): string[] {
-    const byExposure = Map.groupBy(exposed.keys(), (path) => exposed.get(path)!);
+    const byExposure = Map.groupBy(isRefused ? [] : exposed.keys(), (path) => exposed.get(path)!);
     const listKept = (kind: string) =>
       changes.filter((change) => (change.action === "keep" ? change.reason : change.action) === kind)
         .map(({ path }) => path);

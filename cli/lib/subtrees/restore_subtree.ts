@@ -14,7 +14,7 @@ import { planChanges, type PlanOptions } from "./plan_changes.ts";
 import type { ZnodeContent } from "./subtree.ts";
 
 export interface RestoreOptions
-  extends Pick<PlanOptions, "deleteOthers" | "isShown" | "onCompared" | "signal"> {
+  extends Pick<PlanOptions, "deleteOthers" | "sourcePath" | "isShown" | "onCompared" | "signal"> {
   readonly existing: "keep" | "replace";
 }
 

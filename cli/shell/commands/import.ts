@@ -53,6 +53,8 @@ type ImportCall = Call<typeof flags>;
 interface Source {
   /** The znodes, with parents before their children. */
   readonly znodes: readonly ZnodeContent[];
+  /** The path that was exported. A directory has none. */
+  readonly path?: string;
   readonly isDirectory: boolean;
 }
 
@@ -72,7 +74,8 @@ export const importCommand = defineCommand({
     "Without a file it reads standard input. Without -f the path must not exist. With -f, existing znodes keep their ACLs, " +
     "and an ACL that differs from the JSON counts as a difference. " +
     "Up to 1 MB of changes are sent as one transaction, which writes nothing if another client changes a znode meanwhile. " +
-    "--delete spares ephemeral znodes and /zookeeper, and refuses an empty source. Hidden files are skipped. " +
+    "--delete spares ephemeral znodes and /zookeeper, and refuses an empty source. At / it deletes top-level znodes only for a copy of /. " +
+    "Without --acls or --no-acls, it refuses to make data readable that the JSON or an existing parent protects. Hidden files are skipped. " +
     "From a directory, and with --no-acls, a new znode without an ACL in the source gets its parent's ACL.",
   examples: [
     "import /app app.json",
@@ -140,10 +143,10 @@ export const importCommand = defineCommand({
 });
 
 /** @throws {CliError} If the bytes are not the JSON of an export. */
-async function parseExport(file: string, bytes: Uint8Array): Promise<ZnodeContent[]> {
+async function parseExport(file: string, bytes: Uint8Array): Promise<Source> {
   const start = Buffer.from(bytes.subarray(0, 6)).toString("hex");
   const unpack = compressedFormats.find(({ firstBytesHex }) => start.startsWith(firstBytesHex))?.unpack;
-  if (unpack === undefined) return (await loadJson()).subtreeFromJson(bytes).znodes;
+  if (unpack === undefined) return { ...(await loadJson()).subtreeFromJson(bytes), isDirectory: false };
   const [source, name] = isStreamName(file) ? ["The input", "FILE"] : [file, quoteForShell(file)];
   throw wrongUsage(
     `${source} is compressed. Unpack it into a pipe, and write - as the file: ` +
@@ -154,10 +157,7 @@ async function parseExport(file: string, bytes: Uint8Array): Promise<ZnodeConten
 async function readSource(call: ImportCall, shell: Shell): Promise<Source> {
   const file = call.text(1) || "-";
   if (!isDirectoryOperand(file)) {
-    return {
-      znodes: await parseExport(file, await shell.readInput(file, inputBytesMax.export)),
-      isDirectory: false,
-    };
+    return await parseExport(file, await shell.readInput(file, inputBytesMax.export));
   }
   if (call.flags.acls) throw wrongUsage("--acls needs JSON, since a directory has no ACLs");
   const progress = shell.progress();
@@ -206,6 +206,7 @@ function planAgainstTarget(
     acls: source.isDirectory || noAcls ? "inherit" : acls ? "replace" : "compare",
     deleteOthers: call.flags.delete,
     isDirectory: source.isDirectory,
+    sourcePath: source.path,
     refusesLockout: true,
     signal: shell.signal,
     onCompared: (count) => progress.update(() => `${formatCount(count, "znode")} compared`),

@@ -200,8 +200,9 @@ describe("an ACL that differs from the JSON", () => {
     );
     expect((await check("--show-data")).out).toContain("+hunter2");
     expect((await run(command, login)).err).toMatch(
-      /^These znodes keep an ACL.*--acls.*: \/acl\/other, \/acl\/pw\nEverybody can read.*: \/acl\/pw\n$/,
+      /^These znodes keep an ACL.*--acls.*: \/acl\/other, \/acl\/pw\nNothing was written: .*: \/acl\/pw\n/,
     );
+    expect((await run(`${command} --no-acls`, login)).err).toMatch(/^Everybody can read.*: \/acl\/pw\n$/);
     expect([(await check()).code, (await check("--no-acls")).code]).toEqual([1, 0]);
     expect(await run(`${command} --acls`)).toMatchObject({
       code: 1,

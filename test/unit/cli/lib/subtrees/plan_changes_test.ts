@@ -1,6 +1,6 @@
 /** What an import plans, refuses and says. */
 import { describe, expect, test } from "bun:test";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { planChanges } from "../../../../../cli/lib/subtrees/plan_changes.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
@@ -49,6 +49,7 @@ describe("--delete", () => {
     mkdirSync(join(directory, "zookeeper"));
     writeFileSync(join(directory, "zookeeper/mine"), "");
     writeFileSync(join(directory, "a"), "1");
+    await server.plant({ "/a": ["0"] });
     expect((await server.run(`import -f --delete / ${directory}`)).code).toBe(0);
     expect(server.read()).toEqual({ "/a": ["1"], "/x": [""], "/x/.git": ["", ci] });
     expect((await server.run("ls /zookeeper")).out).toBe("[config, quota]\n");
@@ -82,6 +83,86 @@ describe("--delete", () => {
       expect(server.read()).toEqual({ ...before, [path]: ["theirs"] });
     },
   );
+});
+
+describe("--delete at the root", () => {
+  const before: Znodes = {
+    "/shop": [""],
+    "/shop/a": ["1"],
+    "/kafka": [""],
+    "/kafka/topic": ["2"],
+    "/x": [""],
+  };
+  const saveDirectory = (...names: string[]) => {
+    const directory = makeTempDir();
+    for (const name of names) writeFileSync(join(directory, name), "new");
+    return directory;
+  };
+
+  test.each([
+    ["an export of another path", () => saveJson({ "/old": [""], "/old/shop": [""], "/old/x": [""] })],
+    ["a directory with other names", () => saveDirectory("a", "b", "c")],
+    ["a directory that keeps fewer znodes than it removes", () => saveDirectory("shop")],
+  ])("refuses %s", async (_, save) => {
+    const server = await new ImportServer().plant(before);
+    // A broker keeps /kafka itself from being deleted.
+    await (await server.connect()).create("/kafka/live", "", { mode: "ephemeral" });
+    const planted = server.read();
+    const { code, err } = await server.run(`import -f --delete / ${save()}`);
+    expect([code, server.read()]).toEqual([2, planted]);
+    expect(err).toMatch(/^The target is \/, .* refuses to delete \/kafka.*\. Nothing was written/m);
+  });
+
+  test("takes an export of /, and a directory that keeps as many znodes as it removes", async () => {
+    const server = await new ImportServer().plant(before);
+    const file = join(makeTempDir(), "all.json");
+    const lines =
+      `export / ${file}\ncreate /1\ncreate /2\ncreate /3\ncreate /4\nimport -f --delete / ${file}`;
+    expect([(await server.run(lines)).code, server.read()]).toEqual([0, before]);
+    expect((await server.run(`create /1\nimport -f --delete / ${saveDirectory("shop", "x")}`)).code).toBe(0);
+    expect(server.read()).toEqual({ "/shop": ["new"], "/x": ["new"] });
+  });
+
+  test("takes an export of another path that removes no top-level znode", async () => {
+    const server = await new ImportServer().plant({ "/a": [""], "/a/b": [""] });
+    const { code } = await server.run(`import -f --delete / ${saveJson({ "/old": [""], "/old/a": ["1"] })}`);
+    expect([code, server.read()]).toEqual([0, { "/a": ["1"] }]);
+  });
+
+  test("takes any source at the root of a chroot", async () => {
+    const server = await new ImportServer().plant(before);
+    expect((await server.run(`import -f --delete / ${saveDirectory("b")}`, { chroot: "/shop" })).code).toBe(
+      0,
+    );
+    expect(Object.keys(server.read()).sort()).toEqual(["/kafka", "/kafka/topic", "/shop", "/shop/b", "/x"]);
+  });
+});
+
+describe("export --delete into a directory that shares no name with the subtree", () => {
+  async function exportOver(...files: string[]) {
+    const server = await new ImportServer().plant({ "/app": [""], "/app/item-2": ["2"] });
+    const directory = makeTempDir();
+    for (const file of files) await Bun.write(join(directory, file), "mine");
+    const { code, err } = await server.run(`export --delete /app ${directory}`);
+    return { code, err, files: readdirSync(directory).sort() };
+  }
+
+  test("is refused if a subdirectory would go", async () => {
+    expect(await exportOver("README", "src/main.c"))
+      .toEqual({
+        code: 2,
+        err: expect.stringContaining("shares no name with /app"),
+        files: ["README", "src"],
+      });
+  });
+
+  test("replaces the items of a queue", async () => {
+    expect(await exportOver("item-1")).toMatchObject({ code: 0, files: ["item-2"] });
+  });
+
+  test("differs from one into an earlier export, which loses its subdirectory", async () => {
+    expect(await exportOver("item-2", "old/a")).toMatchObject({ code: 0, files: ["item-2"] });
+  });
 });
 
 describe("an ACL that lets nobody in", () => {
@@ -123,10 +204,8 @@ describe("data that everybody will be able to read", () => {
   const pw = "hunter2";
 
   test.each(pickCases<[string, string, Znodes, string]>([
-    ["keeps its open ACL", "-f /open", { "/a": [pw, ci] }, "/open"],
     ["keeps its open ACL with --no-acls", "-f --no-acls /open", { "/a": [pw, ci] }, "/open"],
-    ["is new below a protected znode", "/closed/new", { "/a": [pw] }, "/closed/new"],
-    ["is new two levels below it", "/closed/new", { "/a": [""], "/a/b": [pw] }, "/closed/new/b"],
+    ["is new below a protected znode", "-f --acls /closed/new", { "/a": [pw] }, "/closed/new"],
     ["is new below a new protected znode", "/new", { "/a": ["", ci], "/a/b": [pw] }, "/new/b"],
     [
       "is new below a znode that the source protects",
@@ -143,6 +222,7 @@ describe("data that everybody will be able to read", () => {
       await server.run(`${line} -n --json`, asCi),
       await server.run(line, asCi),
     ];
+    expect(applied.code).toBe(0);
     expect(text.out).toMatch(new RegExp(`^to .*  ${path}  .*\\(everybody can read it\\)$`, "m"));
     expect(JSON.parse(json.out).changes).toContainEqual(
       expect.objectContaining({ path, readableByAll: true }),
@@ -153,7 +233,29 @@ describe("data that everybody will be able to read", () => {
     }
   });
 
+  test.each(pickCases<[string, Znodes, string]>([
+    ["-f /open", { "/a": [pw, ci] }, "/open"],
+    ["/closed/new", { "/a": [pw] }, "/closed/new"],
+    ["/closed/new", { "/a": [""], "/a/b": [pw] }, "/closed/new/b"],
+    ["/closed/new", { "/a": ["", ci], "/a/b": [pw] }, "/closed/new/b"],
+    ["-f /closed", { "/a": ["old", ci], "/a/b": [pw] }, "/closed/b"],
+  ]))("is refused without a flag for ACLs in import %s of %j", async (words, source, path) => {
+    const server = await new ImportServer().plant(before);
+    const line = `import ${words} ${saveJson(source)}`;
+    for (const script of [line, `${line} -n`, `${line} -n --exit-code`, `begin\n${line}\ncommit`]) {
+      const { code, out, err } = await server.run(script, asCi);
+      expect([code, server.read()]).toEqual([1, before]);
+      expect(err).toMatch(new RegExp(`^Nothing was written: everybody could read .*: ${path}$`, "m"));
+      expect(out + err).not.toContain(pw);
+    }
+    const { err } = await server.run(line, asCi);
+    expect((await server.run(`${line} ${/no secret, add (.*)/.exec(err)![1]}`, asCi)).code).toBe(0);
+    expect(server.read()[path]).toEqual([pw]);
+  });
+
   test.each<[string, Znodes]>([
+    ["-f /open", { "/a": ["old", ci] }],
+    ["-f /closed", { "/a": [pw] }],
     ["-f --acls /open", { "/a": [pw, ci] }],
     ["-f /closed", { "/a": [pw, ci] }],
     ["/open/new", { "/a": [pw] }],
