@@ -26,7 +26,7 @@ const fullPipeMs = 2;
 
 interface Chunk {
   readonly descriptor: number;
-  text: string | Uint8Array;
+  readonly parts: (string | Uint8Array)[];
 }
 
 /**
@@ -68,26 +68,35 @@ export class Output implements ShellOutput {
 
   /** Resolves when all output has been written. Never rejects. */
   flush(): Promise<void> {
-    while (this.#writing === null && this.#chunks.length > 0) {
-      const { descriptor, text } = this.#chunks.shift()!;
-      const pending = this.#write(descriptor, typeof text === "string" ? Buffer.from(text) : text);
-      if (pending === undefined) this.#backlog -= text.length;
-      this.#writing = pending?.then(() => {
-        this.#backlog -= text.length;
-        this.#writing = null;
-        void this.flush();
-      }) ?? null;
+    const pending = this.#writing === null ? this.#writeChunks() : undefined;
+    if (pending !== undefined) this.#writing = this.#drain(pending);
+    return this.#writing ?? Promise.resolve();
+  }
+
+  /** All callers of `flush` share this one promise: there may be one caller for each line of a script. */
+  async #drain(first: Promise<unknown>): Promise<void> {
+    for (let pending: typeof first | undefined = first; pending; pending = this.#writeChunks()) await pending;
+    this.#writing = null;
+  }
+
+  /** Writes until a write does not finish at once. @returns That write; undefined if all is written. */
+  #writeChunks(): Promise<unknown> | undefined {
+    while (this.#chunks.length > 0) {
+      const { descriptor, parts } = this.#chunks.shift()!;
+      const length = parts.reduce((sum, part) => sum + part.length, 0);
+      const pending = this.#write(
+        descriptor,
+        Buffer.concat(parts.map((part) => typeof part === "string" ? Buffer.from(part) : part)),
+      );
+      if (pending !== undefined) return pending.then(() => this.#backlog -= length);
+      this.#backlog -= length;
     }
-    return this.#writing?.then(() => this.flush()) ?? Promise.resolve();
   }
 
   #add(descriptor: number, text: string | Uint8Array): void {
     const last = this.#chunks.at(-1);
-    if (last?.descriptor === descriptor && typeof last.text === "string" && typeof text === "string") {
-      last.text += text;
-    } else {
-      this.#chunks.push({ descriptor, text });
-    }
+    if (last?.descriptor === descriptor) last.parts.push(text);
+    else this.#chunks.push({ descriptor, parts: [text] });
     this.#backlog += text.length;
     if (this.#isDue) return;
     this.#isDue = true;

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { closeSync, openSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isWrongUsage } from "../../../../cli/lib/kit/errors.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "../../../../cli/shell/prompt/history_file.ts";
@@ -174,6 +175,22 @@ describe("Output", () => {
     } finally {
       for (const descriptor of [out, err]) closeSync(descriptor);
     }
+  });
+
+  test("has one promise for all who wait for a full pipe, and keeps the order", async () => {
+    const fifo = join(makeTempDir(), "fifo");
+    runProcessSync(["mkfifo", fifo]);
+    const pipe = openSync(fifo, "r+");
+    const output = new Output(pipe, pipe);
+    const lines = Array.from({ length: 1_000 }, (_, at) => `${at}\n`.padStart(200));
+    const flushes = lines.map((line, at) => {
+      output.print(at % 2 === 0 ? line : Buffer.from(line));
+      return output.flush();
+    });
+    const read = readFile(fifo, "utf8");
+    await flushes.at(-1);
+    closeSync(pipe);
+    expect([await read, new Set(flushes.slice(500)).size]).toEqual([lines.join(""), 1]);
   });
 
   test("tells why results could not be written", async () => {
