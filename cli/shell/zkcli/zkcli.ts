@@ -11,6 +11,7 @@ import { printedWarnings } from "../../lib/kit/output.ts";
 import { ApplyError } from "../../lib/subtrees/apply_plan.ts";
 import { findCommand } from "../find_command.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
+import { findFlag } from "../parse_call.ts";
 import type { Answer, Call, ShellCommand } from "../shell_command.ts";
 import type { ShellState } from "../shell_state.ts";
 import { formatStat } from "../stat_text.ts";
@@ -94,6 +95,9 @@ export class ZkCli implements LineRunner {
       await this.#close();
       return await this.#awaitConnection(shell.session.connect(words[0] ?? null));
     }
+    // The entry points of some pods end the line with `quit`, and Apache's shell ignores that word.
+    const endsInQuit = words.at(-1) === "quit" && findFlag(command, words.at(-2) ?? "")?.value === undefined;
+    if (command.name === "reconfig" && endsInQuit) words.pop();
     // An alias has the syntax of its command: `rmr` takes one path, as in Apache's 3.4 and 3.5.
     const syntax = apacheCommands.get(command.name);
     const call = syntax === undefined || command.name === "reconfig"

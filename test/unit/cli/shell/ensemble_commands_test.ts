@@ -14,6 +14,7 @@ import {
   type ZooKeeper,
 } from "../../../../mod.ts";
 import { explainBadReconfig, extractMemberLines } from "../../../../cli/shell/config_text.ts";
+import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { shellOn as shellOnClient } from "./shell_on.ts";
 
@@ -49,8 +50,13 @@ function shellOn(refusal?: ZkError) {
       return refusal === undefined ? Promise.resolve(answer()) : Promise.reject(refusal);
     },
   } as unknown as ZooKeeper;
-  const { seen: printed, run } = shellOnClient(client);
-  return { seen: Object.assign(printed, { requests: seen.requests }), watches: () => seen.watches, run };
+  const { seen: printed, run, shell } = shellOnClient(client);
+  return {
+    seen: Object.assign(printed, { requests: seen.requests }),
+    watches: () => seen.watches,
+    run,
+    shell,
+  };
 }
 
 /** @returns The one request that a line sends. */
@@ -89,6 +95,17 @@ describe("config", () => {
 });
 
 describe("reconfig", () => {
+  test.each([
+    ["-members 1=a:1:2;5,2=b:1:2;5 quit", 1],
+    ["-members 1=a:1:2;5,2=b:1:2;5 -s quit", 1],
+    ["-members 1=a:1:2;5, 2=b:1:2;5 quit", 0],
+    ["-members 1=a:1:2;5 exit", 0],
+  ])("as zkCli.sh drops a last word quit, and no other: %s", async (words, requests) => {
+    const { seen, shell } = shellOn();
+    const { exitCode } = await new ZkCli(shell, false).runLine({ number: 1, text: `reconfig ${words}` });
+    expect([exitCode, seen.requests.length]).toEqual([1 - requests, requests]);
+  });
+
   test("-add and -remove change some members, and may be given more than once", async () => {
     expect(await requestOf('reconfig -add "server.3=C:1:2;5" -remove 2 -remove 1')).toEqual({
       joining: "server.3=c:1:2;5",
