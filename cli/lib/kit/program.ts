@@ -5,6 +5,7 @@ import {
   Help,
   type Option,
 } from "@commander-js/extra-typings";
+import { isTerminal } from "../../../src/io/process/is_terminal.ts";
 import { CliError, ExitCode, wrongUsage } from "./errors.ts";
 import { describeFileSystemError } from "./files/file_reason.ts";
 import {
@@ -67,6 +68,8 @@ function groupItems<T extends object>(all: T[], visible: T[], getGroup: (item: T
   return (groups as Map<string, T[]>).set("Connecting:", last);
 }
 
+const getErrHelpWidth = () => getHelpWidth(isTerminal(2) ? process.stderr : {});
+
 const helpAbout = "Print the help of a command.";
 
 /**
@@ -97,14 +100,17 @@ export function buildProgram(
     .showHelpAfterError("(-h prints the help)")
     .exitOverride()
     .configureOutput({
+      // Commander would ask `process.stdout`, which makes a pipe non-blocking for all who write to it.
+      getOutHelpWidth: getHelpWidth,
+      getErrHelpWidth,
+      getOutHasColors: () => false,
+      getErrHasColors: () => false,
       // The version stays on one line, for scripts that read it.
       writeOut: (text) => writeOut(text === `${version}\n` ? text : fitText(text, getHelpWidth())),
       // An error stays on one line in a pipe, so that a log or grep has all of it.
       writeErr: (text) =>
         writeErr(
-          text.startsWith("error:") && !process.stderr.isTTY
-            ? text
-            : fitText(text, getHelpWidth(process.stderr)),
+          text.startsWith("error:") && !isTerminal(2) ? text : fitText(text, getErrHelpWidth()),
         ),
     })
     // By default, Commander does not wrap the help of options on a narrow terminal.
