@@ -8,6 +8,7 @@ import { ExitCode } from "./lib/kit/errors.ts";
 import { continueIfOutputFails, hasOutputFailed, printedWarnings, writeErr } from "./lib/kit/output.ts";
 import { failIfUnfinished } from "./lib/kit/process/unfinished.ts";
 import { buildProgram, runProgram } from "./lib/kit/program.ts";
+import { refuseReplacedBytes } from "./lib/kit/replaced_bytes.ts";
 import { scriptFlag, sourcesEnvFiles, translateScriptCall } from "./setup/zk_scripts/names.ts";
 
 // Replace the runtime's warning handler, which adds a process id and a debugging hint to each warning.
@@ -34,17 +35,6 @@ async function routeHelp(words: string[]): Promise<string[]> {
   return (await import("./setup/guide/command.ts")).toGuideArguments(words.slice(1)) ?? words;
 }
 
-/** The runtime has replaced bytes that are not UTF-8. No argument is printed, since it may be a password. */
-function warnOfReplacedBytes(words: readonly string[]): void {
-  // Apache's zkCli.sh replaces such bytes in silence.
-  if (isHiddenCommand(words[0]) || words[1] === "--as-zkcli") return;
-  if (!words.some((word) => word.includes("\ufffd"))) return;
-  writeErr(
-    "zoon: warning: an argument contains U+FFFD, so it was probably not UTF-8. " +
-      "Set the terminal to UTF-8, or convert the text with iconv\n",
-  );
-}
-
 async function main(): Promise<void> {
   scheduleNormalJitPolicy();
   // The runtime reads this path once, at its first use. After an upgrade, Linux would append " (deleted)".
@@ -54,7 +44,6 @@ async function main(): Promise<void> {
   // A thread has the name of its process, but arguments of its own.
   const words = await routeHelp(Bun.isMainThread ? await resolveArguments(process.argv0, given) : given);
   if (changingCommands.has(words[0])) continueIfOutputFails();
-  warnOfReplacedBytes(words);
   const { groups, hidden } = await loadCommands(words[0]);
   const advice = isUnknownCommand(words[0])
     ? (await import("./first_guesses.ts")).adviseOnUnknownCommand(words)
@@ -64,8 +53,15 @@ async function main(): Promise<void> {
     process.exitCode = ExitCode.usage;
     return;
   }
+  const program = buildProgram(groups, hidden);
+  // Apache's zkCli.sh replaces such bytes in silence.
+  if (!isHiddenCommand(words[0]) && words[1] !== "--as-zkcli") {
+    program.hook("preAction", () => {
+      for (const word of given) refuseReplacedBytes("an argument", word, "cmdline");
+    });
+  }
   const exitCode = await runProgram(
-    buildProgram(groups, hidden),
+    program,
     words,
     (message) => writeErr(addPriority("error", `zoon: ${message}\n`)),
   );

@@ -7,6 +7,7 @@ import type { Expected } from "../lib/kit/expected_word.ts";
 import { withValueRules } from "../lib/kit/flag_checks.ts";
 import { collect, createMillisecondsParser } from "../lib/kit/flags.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
+import { refuseReplacedBytes } from "../lib/kit/replaced_bytes.ts";
 import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./shell_options.ts";
 
 const more = `
@@ -153,6 +154,7 @@ function collectVariable(text: string, earlier?: ReadonlyMap<string, string>): R
       `The environment variable ${name} is not set: export it, or write --var ${name}=VALUE.`,
     );
   }
+  if (given === undefined) refuseReplacedBytes(`the variable ${name}`, value, "environ");
   return new Map(earlier).set(name, value);
 }
 

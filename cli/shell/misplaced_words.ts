@@ -24,7 +24,7 @@ export function findMisplacedWords(
     return `${notWaitsTimeout}: ${words.map(quoteForShell).join(" ")} --timeout ${suggestTimeout(timeoutMs)}`;
   }
   return (serverSource === "flag" ? null : findServerAfterCommand(command, words, serverSource)) ??
-    findDataReadAsFlag(command, words);
+    findMisreadData(command, words);
 }
 
 /** Users may expect the shell's `--timeout` to limit a `wait`, but it is the session timeout. */
@@ -57,25 +57,36 @@ function findServerAfterCommand(
   const rest = words.toSpliced(at, 2).map(quoteForShell).join(" ");
   const advice =
     `To name the server, write one of:\n  zoon shell -s ${hosts} ${rest}\n  zoon shell ${rest} --server ${hosts}`;
-  if (source === "variable" && hasData) return `${hosts} is taken as data. ${advice}`;
+  // `create /w- -s host:port` is how a service registers its address.
+  if (source === "variable" && command.name === "create") return `${hosts} is taken as data. ${advice}`;
   const asData = hasData ? `\nTo store this text, put -- before it` : "";
   throw wrongUsage(
     `-s after "${words[0]}" does not name the server, so nothing was done. ${advice}${asData}`,
   );
 }
 
-/** Detects data that was parsed as a flag. If V is `-p`, `create /a "$V"` is valid, but stores no data. */
-function findDataReadAsFlag(command: ShellCommand, words: readonly string[]): string | null {
-  const last = words.at(-1)!;
-  const mayLackData = command.operands[1]?.kind === "data" && command.operands[1].optional === true;
-  if (!mayLackData || words.length < 3 || !last.startsWith("-") || words.at(-2)!.startsWith("-")) return null;
+/**
+ * Detects data that was parsed as a flag: if V is `-p`, `create /a "$V"` is valid, but stores no data.
+ * @throws {CliError} For a lone `-` as data, which other tools take for standard input.
+ */
+function findMisreadData(command: ShellCommand, texts: readonly string[]): string | null {
+  if (command.name !== "set" && command.name !== "create") return null;
+  const words = texts.slice(1).map((text) => new Word(text));
+  let operands: readonly Word[];
   try {
-    const { call } = parseCall(command, words.slice(1).map((word) => new Word(word)));
-    if (call.operands.length > 1 || findFlag(command, last)?.value !== undefined) return null;
-    const path = call.text(0);
-    return `${last} is read as a flag, so ${path} gets no data. Data that begins with - comes after --`;
+    ({ operands } = parseCall(command, words).call);
   } catch {
     // Ignore the parse error: it is reported when the command runs.
     return null;
   }
+  const [path, data] = operands;
+  if (data?.text === "-" && !texts.slice(1, words.indexOf(data) + 1).includes("--")) {
+    throw wrongUsage(
+      "The data is a lone -, so nothing was written. To read standard input, write -f -; to store the dash, put -- before it",
+    );
+  }
+  const last = texts.at(-1)!;
+  if (operands.length !== 1 || !last.startsWith("-") || texts.at(-2)!.startsWith("-")) return null;
+  if (findFlag(command, last)?.value !== undefined) return null;
+  return `${last} is read as a flag, so ${path.text} gets no data. Data that begins with - comes after --`;
 }

@@ -213,7 +213,6 @@ function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[],
     const hasHash = isLine && word.bare.startsWith("#");
     if (hasHash && isComment(word, nextOperand(command, operands.length, given.has("file")))) break;
     if (onlyOperands || !looksLikeFlag(command, word)) {
-      if (!onlyOperands && isDashForInput(command, operands.length, word)) warnings.push(dashWarning);
       operands.push(word);
     } else if (word.text === "--") {
       onlyOperands = true;
@@ -232,13 +231,6 @@ function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[],
     }
   }
   return { given, operands, words: at < words.length ? words.slice(0, at) : words, warnings };
-}
-
-const dashWarning =
-  "The data is a dash. To read standard input, write -f -; if the dash is intended, put -- before it";
-
-function isDashForInput(command: ShellCommand, at: number, { bare, text }: Word): boolean {
-  return bare === "-" && text === "-" && "file" in command.flags && operandAt(command, at)?.kind === "data";
 }
 
 function findFlagWarning(command: ShellCommand, name: string, value: Word): string | undefined {

@@ -1,6 +1,8 @@
+import { fstatSync, statSync } from "node:fs";
 import {
   type AddWatchMode,
   BadVersionError,
+  NoAuthError,
   type WatchEvent,
   type WatchListener,
   type ZooKeeper,
@@ -14,7 +16,6 @@ import { pause } from "../lib/kit/pause.ts";
 import { interruptedTooLate, Interruption } from "../lib/kit/process/interruption.ts";
 import { Progress } from "../lib/kit/text/progress.ts";
 import { LineHistory } from "./line_history.ts";
-import { isStreamName } from "./operands.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
 import { withRepeatedReads } from "./repeat_reads.ts";
@@ -220,23 +221,38 @@ export class ShellState implements Shell {
   }
 
   /** @returns The call with the data of its `--file`, if it has one. @throws {CliError} */
-  async withInput({ operands }: ShellCommand, call: Call): Promise<Call> {
+  async withInput({ name, operands }: ShellCommand, call: Call): Promise<Call> {
     const { file } = call.flags;
     if (typeof file !== "string" || !operands.some(({ kind }) => kind === "data")) return call;
-    return await this.withFile(call, file);
+    return await this.withFile(call, file, name);
   }
 
-  protected async withFile(call: Call, file: string): Promise<Call> {
-    const bytes = await this.readInput(file);
-    // A command that fails leaves its pipe empty. This only warns, since a script may copy an empty znode.
-    if (bytes.length === 0 && isStreamName(file)) {
-      const source = file === "-" ? "Standard input" : file;
-      this.warn(
-        `${source} was empty, so empty data is used for ${call.text(0)}. ` +
-          "If that is not intended, check the command that supplies the data",
+  protected async withFile(call: Call, file: string, commandName: string): Promise<Call> {
+    const loaded = withFileData(call, await this.readInput(file));
+    // A command that fails leaves its pipe empty. An empty file is meant, and so is /dev/null by its name.
+    if (loaded.data!.length > 0 || file === "/dev/null") return loaded;
+    if ((isStdinName(file) ? fstatSync(0) : statSync(file)).isFile()) return loaded;
+    const [source, path] = [file === "-" ? "Standard input" : file, call.text(0)];
+    const advice = "check the command that supplies the data";
+    if (commandName === "set" && !this.isZkCli && await this.#mayHaveData(path)) {
+      throw failure(
+        `${source} was empty, so ${path} keeps its data: ${advice}. To empty the znode, write "" as the data`,
+        { path },
       );
     }
-    return withFileData(call, bytes);
+    this.warn(`${source} was empty, so empty data is used for ${path}. If that is not intended, ${advice}`);
+    return loaded;
+  }
+
+  async #mayHaveData(path: string): Promise<boolean> {
+    await this.connect();
+    try {
+      await this.client.sync(path);
+      return Boolean((await this.client.exists(path))?.dataLength);
+    } catch (error) {
+      if (error instanceof NoAuthError) return true;
+      throw error;
+    }
   }
 
   watcher(path: string): WatchListener {

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 
 /** @returns The text of a file that not every system has, such as those in /proc; "" if it cannot be read. */
-export function readSystemFile(path: string): string {
+export function readSystemFile(path: string, encoding: "utf8" | "latin1" = "utf8"): string {
   try {
-    return readFileSync(path, "utf8");
+    return readFileSync(path, encoding);
   } catch {
     return "";
   }

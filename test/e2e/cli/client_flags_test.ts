@@ -42,11 +42,6 @@ describe("shell", () => {
     ["echo 'get $p' > s.zk; zoon shell -f s.zk --var p=/a", 0, "one"],
     ["echo 'get /x' | zoon shell --check", 0, ""],
     [`${warns} zoon shell --strict`, 2, "…Nothing was run, since --strict refuses a script with a warning"],
-    [
-      "printf 'set /a -\\nget /a' | zoon shell --strict",
-      0,
-      "…line 1: warning: The data is a dash…before it | -",
-    ],
     ["zoon shell --strict get /a watch", 2, "…--strict refuses…"],
     [
       "printf 'wait /a --timeout 1h\\nwait /a\\n' | zoon shell --timeout 40s",

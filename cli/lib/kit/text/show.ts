@@ -7,7 +7,8 @@ const encoder = new TextEncoder();
  * Characters that a terminal would act on: control characters except tab, line feed and CR LF, and those that
  * change the writing direction.
  */
-const unsafe = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]|\r(?!\n)/;
+const control = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]|\r(?!\n)/;
+const unsafe = new RegExp(`${control.source}|[\\u202a-\\u202e\\u2066-\\u2069]`);
 const unsafeOrBackslash = /[\0-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\\]/gu;
 
 /** @returns The bytes as text; null if they are not UTF-8. */
@@ -26,6 +27,12 @@ export function tryDecodeUtf8(bytes: Uint8Array): string | null {
 export function showData(bytes: Uint8Array): string {
   const text = tryDecodeUtf8(bytes);
   return text === null ? escapeData(bytes) : showText(text);
+}
+
+/** Like {@linkcode showData}, for a file or pipe: a mark of the writing direction is ordinary text there. */
+export function showDataOffTerminal(bytes: Uint8Array): string {
+  const text = tryDecodeUtf8(bytes);
+  return text === null || control.test(text) ? escapeData(bytes) : text;
 }
 
 /** Like {@linkcode showData}, but always on one line: it also escapes line feeds, tabs and backslashes. */

@@ -64,20 +64,6 @@ test.each([
   },
 );
 
-test.each([
-  ["set -p /piped -f -", "", /^Standard input was empty, so empty data is used for \/piped\. /],
-  ["--strict set -p /piped -f -", "", /^Standard input was empty/],
-  ["create /piped-new -f -", "", /^Standard input was empty/],
-  ["set -p /piped -f -", "x", /^$/],
-  ["set -p /piped -f /dev/null", "", /^$/],
-  ["set -p /piped ", "", /^$/],
-])("%j with the input %j stores it, and warns if a pipe was empty", async (line, input, warning) => {
-  const words = line.split(" ");
-  const { code, err } = await runShell(["-s", fixture.server.address, ...words], { input });
-  const { text } = await fixture.zk.getData(words.find((word) => word.startsWith("/"))!);
-  expect([code, text, err]).toEqual([0, input, expect.stringMatching(warning)]);
-});
-
 test("after connect with servers the session has no login, and says so", async () => {
   const other = fixture.server.address.replace("127.0.0.1", "localhost");
   const { out, err } = await run(`connect ${other}\nwhoami\nconnect\nwhoami`, "--auth", "digest:bob:secret");

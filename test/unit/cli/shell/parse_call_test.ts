@@ -202,21 +202,13 @@ describe("doubtful values", () => {
     expect(warningsOf(line)).toEqual([expect.stringContaining(warning)]);
   });
 
-  test("each command that can read its data from a file warns of a bare dash", () => {
-    const all = commandTable.filter(({ flags, operands }) => "file" in flags && operands[1]?.kind === "data");
-    expect(all.length).toBeGreaterThan(2);
-    for (const { name } of all) {
-      expect(warningsOf(`${name} /a -`)).toEqual([expect.stringContaining("write -f -")]);
-      expect(["-- -", "'-'", "-f -", '""'].flatMap((data) => warningsOf(`${name} /a ${data}`))).toEqual([]);
-    }
-  });
-
   test("correct lines and all examples get no warning", () => {
     const lines = [
       'wait /a --data ""',
       "find /a --name=--json",
       "find /a --name '--json'",
       "export /a -",
+      "set /a -",
       "sleep 300",
     ];
     const examples = commandTable.flatMap(({ examples }) => examples);
