@@ -66,7 +66,7 @@ export async function startNetwork(): Promise<RunningProcess> {
   return holder;
 }
 
-/** Runs in the new namespaces. Its arguments are the volumes, "--", and the command. */
+/** Runs in the new namespaces. Arguments: the volumes ("new" for an unnamed one), "--", and the command. */
 const setUp = `
 read -r pid _ < /proc/self/stat && echo $pid > pid
 ip link set dev lo up
@@ -81,6 +81,9 @@ mount -t proc proc root/proc
 mount --rbind /dev root/dev
 while [ "$1" != -- ]; do
   IFS=: read -r source target mode <<< "$1" && shift
+  if [ "$source" = new ]; then
+    source=layer/volumes/$(printf %064x $#) && mkdir -p $source && cp -aT "root$target" $source
+  fi
   if [ -d "$source" ]; then mkdir -p "root$target"; else install -D /dev/null "root$target"; fi
   mount --bind -o "\${mode:-rw}" "$source" "root$target"
 done
@@ -102,7 +105,7 @@ export class Container implements AsyncDisposable {
     this.#variables = [...settings.Env, "HOME=/", ...Object.entries(env).map((entry) => entry.join("="))];
     writeFileSync(join(this.#directory, "hosts"), hosts);
     // The image's volumes stay writable under a read-only root.
-    const ownVolumes = Object.keys(settings.Volumes).map((path) => `root${path}:${path}`);
+    const ownVolumes = Object.keys(settings.Volumes).map((path) => `new:${path}`);
     const [net, host] = name === undefined ? [1, ++containers] : [0, names.indexOf(name) + 1];
     this.process = startProcess([
       ..."unshare --mount --net --pid --fork bash -euc".split(" "),

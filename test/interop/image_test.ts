@@ -2,7 +2,15 @@
  * The container image, built as for a release and started as the guide says. `IMAGE_FILE` names a file of a
  * release to test instead.
  */
-import { chmodSync, chownSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import manifest from "../../package.json";
@@ -198,15 +206,24 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("the i
     });
   });
 
-  test("with a volume only at /data, the next container asks for one at /datalog", async () => {
+  test("with a volume only at /data, the txn log is there too, and stays there", async () => {
     const volumes = [`${makeVolume()}:/data`];
-    await using first = await serve({ volumes });
-    await outputOf(first, "zoon shell create /lost");
+    await expectDataKept({ volumes });
+    const log = makeVolume();
+    await using third = await serve({ volumes: [...volumes, `${log}:/datalog`] });
+    expect(await outputOf(third, "zoon shell get /kept")).toBe("yes");
+    expect(readdirSync(log)).toEqual([]);
+  });
+
+  test("logs in an unnamed volume stay in use if the next container gets that volume", async () => {
+    const [data, log] = [makeVolume(), makeVolume()];
+    await using first = await serve({ volumes: [`${data}:/data`, `${log}:/datalog`] });
+    await outputOf(first, "zoon shell create /kept yes");
     await first.stop();
-    expect(await run({ volumes })).toMatchObject({
-      code: 1,
-      err: expect.stringContaining("/datalog needs a volume"),
-    });
+    const unnamed = join(makeVolume(), "a".repeat(64));
+    renameSync(log, unnamed);
+    await using second = await serve({ volumes: [`${data}:/data`, `${unnamed}:/datalog`] });
+    expect(await outputOf(second, "zoon shell get /kept")).toBe("yes");
   });
 
   test("runs as any user in the group root", async () => {

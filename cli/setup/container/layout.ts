@@ -8,8 +8,11 @@ import type { Variables } from "./variable_reader.ts";
 /** The file system queries needed to choose a container's configuration and data directories. */
 export interface Mounts {
   exists(path: string): boolean;
-  isMountPoint(path: string): boolean;
   isWritable(directory: string): boolean;
+  /** True if the directory's `version-2` has a txn log, or cannot be read. */
+  hasLogs(directory: string): boolean;
+  /** The text of /proc/self/mountinfo. */
+  readMountInfo(): string;
 }
 
 export interface ConfigChoice {
@@ -80,12 +83,29 @@ export function chooseDataDirs(variables: Variables, mounts: Mounts): DataDirs {
   const dataLogDir = usesOwnLog
     ? variables.get("ZOO_DATA_LOG_DIR")
     : readUserValue(variables, "ZOO_DATA_LOG_DIR") ?? volume.dataLogDir;
-  return { dataDir, dataLogDir };
+  // The engine gives each new container an empty /datalog, unless the user mounts a volume there.
+  const staysBeside = dataLogDir === ownValues.ZOO_DATA_LOG_DIR && !mounts.hasLogs(dataLogDir) &&
+    (mounts.hasLogs(dataDir) || (isInUserVolume(dataDir, mounts) && !isInUserVolume(dataLogDir, mounts)));
+  return { dataDir, dataLogDir: staysBeside ? undefined : dataLogDir };
+}
+
+/** Docker, Podman, nerdctl, containerd and CRI-O name the volumes of an image by 64 hex digits. */
+function isInUserVolume(directory: string, mounts: Mounts): boolean {
+  const around = listMounts(mounts).filter(({ path }) => `${directory}/`.startsWith(`${path}/`));
+  const nearest = around.sort((one, other) => one.path.length - other.path.length).at(-1);
+  return nearest !== undefined && !/\/[0-9a-f]{64}(\/_data)?$/.test(nearest.source);
+}
+
+/** @returns Each mount point, with the path of its source within that file system. */
+function listMounts({ readMountInfo }: Mounts): { readonly source: string; readonly path: string }[] {
+  const rows = readMountInfo().split("\n").filter((line) => line !== "").map((line) => line.split(" "));
+  return rows.map(([, , , source, path]) => ({ source, path }));
 }
 
 /** @returns The directories in the volume of Bitnami's or Confluent's image; undefined if none is mounted. */
-export function findVolume(variables: Variables, { exists, isMountPoint }: Mounts): DataDirs | undefined {
-  if (isMountPoint("/bitnami") || exists("/bitnami/zookeeper")) {
+export function findVolume(variables: Variables, mounts: Mounts): DataDirs | undefined {
+  const { exists } = mounts;
+  if (listMounts(mounts).some(({ path }) => path === "/bitnami") || exists("/bitnami/zookeeper")) {
     return { dataDir: bitnamiData, dataLogDir: undefined };
   }
   // Confluent's image does not start without one of these. An empty one counts, too: otherwise the server

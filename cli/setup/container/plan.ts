@@ -1,8 +1,11 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { ignoreDiskError } from "../../../src/base/disk.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
+import { listByZxid } from "../../../src/storage/file_names.ts";
 import { readWholeFile } from "../../../src/io/read_input.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
@@ -113,8 +116,12 @@ function findDataWarnings(variables: Variables, zooCfg: string, dataDir: string)
 
 const mounts: Mounts = {
   exists: (path) => existsSync(path),
-  isMountPoint: (path) =>
-    readSystemFile("/proc/self/mountinfo").split("\n").some((line) => line.split(" ")[4] === path),
+  readMountInfo: () => readSystemFile("/proc/self/mountinfo"),
+  hasLogs(directory) {
+    const path = join(directory, "version-2");
+    return ignoreDiskError(() => nodeDisk.exists(path) && listByZxid(nodeDisk, path, "log").length > 0) ??
+      true;
+  },
   isWritable(directory) {
     try {
       accessSync(directory, constants.W_OK);

@@ -11,13 +11,23 @@ const image = {
 };
 const bitnamiConf = "/opt/bitnami/zookeeper/conf";
 
-/** @param words Variables as NAME=VALUE, and the paths that exist. A path with ":ro" cannot be written. */
+/**
+ * @param words Variables as NAME=VALUE, and the paths that exist. A path with ":ro" cannot be written. A
+ *   directory is a mount point, and its source may follow after "@".
+ */
 function describeContainer(words: string) {
   const all = `/conf ${words}`.split(" ");
   const values = Object.fromEntries(all.filter((word) => word.includes("=")).map((word) => word.split("=")));
   const mounts = {
     exists: (path: string) => all.some((word) => `${word.replace(":ro", "")}/`.startsWith(`${path}/`)),
-    isMountPoint: (path: string) => all.includes(path),
+    hasLogs: (path: string) => all.includes(`${path}/version-2/log.1`),
+    readMountInfo: () =>
+      ["/@/", ...all.filter((word) => /^\/[^.]*$|@/.test(word) && !word.includes("version-2"))].map(
+        (word) => {
+          const [path, source = "/srv/volume"] = word.split("@");
+          return `1 1 8:1 ${source} ${path} rw - ext4 /dev/sda1 rw\n`;
+        },
+      ).join(""),
     isWritable: (path: string) => !all.includes(`${path}:ro`),
   };
   return [new Variables({ ...image, ...values }, () => new Uint8Array()), mounts] as const;
@@ -87,6 +97,26 @@ test.each([
   [`ZOOKEEPER_CLIENT_PORT=2181 ${confluent}/data/version-2 ${ownDatabase}`, "/data", "/datalog"],
 ])("a container with %p has its data in %s, and its txn log in %p", (words, dataDir, dataLogDir) => {
   expect(chooseDataDirs(...describeContainer(words))).toEqual({ dataDir, dataLogDir });
+});
+
+const id = "0123456789abcdef".repeat(4);
+const [docker, containerd] = [`/var/lib/docker/volumes/${id}/_data`, `/containers/${id}/volumes/${id}`];
+
+test.each([
+  ["only /data is the user's", `/data /datalog@${docker}`, undefined],
+  ["only /data is the user's, with containerd", `/data@/ /datalog@${containerd}`, undefined],
+  ["only /data is the user's, with nerdctl", `/data /datalog@/volumes/default/${id}/_data`, undefined],
+  ["only /data is the user's, and /datalog is no volume", "/data", undefined],
+  ["only /data is the user's, inside another container", `/data@${docker}/pvc /datalog@${docker}`, undefined],
+  ["the user's volume is around the data", `/mnt ZOO_DATA_DIR=/mnt/zk /datalog@${docker}`, undefined],
+  ["/datalog has only a version-2", `/data /datalog@${docker} /datalog/version-2`, undefined],
+  ["the logs are in /data already", "/data /datalog /data/version-2/log.1", undefined],
+  ["both are the user's", "/data /datalog@/var/lib/docker/volumes/log/_data", "/datalog"],
+  ["neither is the user's", `/data@${docker} /datalog@${docker}`, "/datalog"],
+  ["an unnamed volume has logs", `/data /datalog@${docker} /datalog/version-2/log.1`, "/datalog"],
+  ["the user names another directory", `/data /data/version-2/log.1 ZOO_DATA_LOG_DIR=/log`, "/log"],
+])("dataLogDir is right if %s", (_, words, dataLogDir) => {
+  expect(chooseDataDirs(...describeContainer(words)).dataLogDir).toBe(dataLogDir);
 });
 
 test.each([
