@@ -29,7 +29,7 @@ ${pages.join("\n")}
 configuration of the service
 .TP
 .I /var/lib/zookeeper
-its data
+its data; /var/lib/zoon if Zoon was installed beside the package zookeeper
 `;
 }
 

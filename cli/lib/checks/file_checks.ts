@@ -49,7 +49,7 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
     add(
       "warning",
       `${key}=${path}: ${reason}`,
-      `stop the server, move the data to another directory such as /var/lib/zookeeper, and set ${key} to it`,
+      `stop the server, move the data to another directory such as /var/lib/zoon, and set ${key} to it`,
     );
   }
   const pid = findRunningServerPid(config.storage.dataDir);

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { scriptNames } from "../../../cli/setup/zk_scripts/names.ts";
 import { buildDebianPackage } from "../../../packaging/debian/build.ts";
 import { runProcessSync } from "../../kit/process.ts";
@@ -136,6 +136,63 @@ test.skipIf(!canInstall)(
     expect(code).toBe(0);
   },
 );
+
+/** Installs a stand-in for Debian's package zookeeper, with the same effects on configuration and user. */
+const installDebians = (dataDir: string) => `
+    rm -rf /tmp/zookeeper /var/lib/zoon /var/lib/dpkg/info/zookeeper.* /stand-in
+    sed -i '/^Package: zookeeper$/,/^$/d' /var/lib/dpkg/status
+    mkdir -p /stand-in/DEBIAN /stand-in/etc/zookeeper/conf_example /stand-in/usr/share/zookeeper/bin
+    cd /stand-in
+    echo dataDir=${dataDir} > etc/zookeeper/conf_example/zoo.cfg
+    touch usr/share/zookeeper/bin/stand-in
+    echo /etc/zookeeper/conf_example/zoo.cfg > DEBIAN/conffiles
+    printf 'Package: zookeeper\\nVersion: 9\\nArchitecture: all\\nMaintainer: a\\nDescription: a\\n' > DEBIAN/control
+    script() { printf '#!/bin/sh\\n%s\\n' "$2" > DEBIAN/$1; chmod 755 DEBIAN/$1; }
+    script postinst 'update-alternatives --install /etc/zookeeper/conf zookeeper-conf /etc/zookeeper/conf_example 5'
+    script prerm 'update-alternatives --remove-all zookeeper-conf'
+    script postrm '[ $1 != purge ] || { rm -rf /var/lib/zookeeper; userdel zookeeper; }'
+    cd / && dpkg-deb --build stand-in >/dev/null && dpkg -i stand-in.deb >/dev/null`;
+
+describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
+  async function run(script: string, dataDir = "/tmp/zookeeper") {
+    const { file } = await buildSmallPackage(debianArchitecture());
+    const { code, output } = onSystemCopy(`deb=${file}\n${installDebians(dataDir)}\n${script}`);
+    expect(code, output).toBe(0);
+    return output;
+  }
+  const show = "cat /etc/zookeeper/conf/zoo.cfg";
+
+  test("a first installation keeps the data in /var/lib/zoon, also after a purge of that package", async () => {
+    const output = await run(`${installed}; ${show}; cat /etc/zookeeper/conf_example/zoo.cfg
+    dpkg --purge --force-depends zookeeper >/dev/null 2>&1; ${show}; stat -c '%U %a' /var/lib/zoon`);
+    expect(output).toEndWith(
+      "dataDir=/var/lib/zoon\ndataDir=/tmp/zookeeper\ndataDir=/var/lib/zoon\nzookeeper 750\n",
+    );
+    expect(output).not.toContain("WARNING");
+  });
+
+  test.each([
+    ["zoo.cfg was edited", "sed -i '1i tickTime=1' /etc/zookeeper/conf/zoo.cfg", "/tmp/zookeeper"],
+    ["/tmp has data", "mkdir /tmp/zookeeper", "/tmp/zookeeper"],
+    [
+      "this is an upgrade",
+      `mkdir /tmp/zookeeper; ${installed} >/dev/null; rmdir /tmp/zookeeper`,
+      "/tmp/zookeeper",
+    ],
+    ["that package has another dataDir", "", "/var/lib/zookeeper"],
+  ])("the configuration stays if %s", async (_, before, dataDir) => {
+    const output = await run(`${before}\n${installed}; ${show}; test ! -e /var/lib/zoon`, dataDir);
+    expect(output).toEndWith(`dataDir=${dataDir}\n`);
+    expect(output.includes("cp -a /tmp/zookeeper/. /var/lib/zoon/")).toBe(dataDir === "/tmp/zookeeper");
+  });
+
+  test("the advice moves the data", async () => {
+    const output = await run(`mkdir -p /tmp/zookeeper/version-2
+    ${installed} | grep '^  ' | grep -v systemctl | sh -e
+    ${show}; ls /var/lib/zoon; stat -c '%U %a' /var/lib/zoon`);
+    expect(output).toEndWith("dataDir=/var/lib/zoon\nversion-2\nzookeeper 750\n");
+  });
+});
 
 function debianArchitecture(): string {
   return runProcessSync(["dpkg", "--print-architecture"]).out.trim();
