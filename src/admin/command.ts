@@ -24,6 +24,8 @@ export class FourLetterSettings {
 export interface CommandContext {
   readonly view: StatusView;
   readonly settings: FourLetterSettings;
+  /** False for a path that the reply must leave out. */
+  mayName(path: string): boolean;
   /** A parameter of the request's query, such as `traceMask`. */
   parameter(name: string): string | undefined;
 }

@@ -280,6 +280,8 @@ export interface StatusView {
   dataWatchCounts(): WatchCounts;
   dataWatchesBySession(): Iterable<readonly [sessionId: SessionId, paths: Iterable<string>]>;
   watchesByPath(kind: "data" | "child"): Iterable<readonly [path: string, sessionIds: Iterable<SessionId>]>;
+  /** True if everybody may list the parent of this path, or its nearest ancestor that exists. */
+  isPublic(path: string): boolean;
   quotas(): Iterable<QuotaStatus>;
   /** True if the newest digest that could be compared differed from the tree's, in any process. */
   readonly digestDiffers: boolean;

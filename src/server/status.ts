@@ -7,12 +7,15 @@ import type {
   QuotaStatus,
   StatusView,
 } from "../admin/status_view.ts";
+import type { Access } from "../auth/access.ts";
 import type { Clock } from "../base/clock.ts";
 import type { ServerConfig } from "../config/server_config.ts";
+import { Perms } from "../protocol/acl.ts";
 import type { ClientHub } from "../serving/client_hub.ts";
 import type { Connection } from "../serving/connection.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Database } from "../storage/database.ts";
+import { noZnode } from "../tree/znode_store.ts";
 import type { Sickness } from "./periodic/sickness.ts";
 import type { TreeSize } from "./tree_size.ts";
 import type { ServingEnvironment } from "./environment.ts";
@@ -37,6 +40,7 @@ export interface StatusOptions {
   readonly world: ServingEnvironment;
   readonly dirs: DataDirs;
   readonly hub: StatusHub;
+  readonly access: Access;
   readonly treeSize: TreeSize;
   readonly sickness: Pick<Sickness, "status">;
   readonly database: Pick<Database, "diskError" | "snapshots" | "survey" | "log">;
@@ -115,6 +119,7 @@ export function readStatus(options: StatusOptions, ensemble: EnsembleStatus | un
     *watchesByPath(kind) {
       for (const [path, watchers] of watches.byPath(kind)) yield [path, Array.from(watchers, sessionOf)];
     },
+    isPublic: (path) => isPublic(path, options),
     quotas: () => readQuotas(hub),
     digestDiffers: tree.digestAudit.contradiction !== null,
     differingWorkers: [],
@@ -196,4 +201,15 @@ function readConnectionStatus(connection: Connection): ConnectionStatus {
     avgLatencyMs: stats.avgLatencyMs,
     maxLatencyMs: stats.maxLatencyMs,
   };
+}
+
+function isPublic(path: string, { hub: { tree: { store, acls } }, access }: StatusOptions): boolean {
+  // From the root down: a client may watch a path of any length that does not exist.
+  let ancestor = store.findPath("/");
+  for (let end = path.indexOf("/", 1); end > 0; end = path.indexOf("/", end + 1)) {
+    const next = store.findPath(path.slice(0, end));
+    if (next === noZnode) break;
+    ancestor = next;
+  }
+  return access.allows(acls.get(store.aclKeyOf(ancestor)), Perms.read, []);
 }

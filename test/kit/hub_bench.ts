@@ -208,6 +208,7 @@ export class HubBench {
         world,
         dirs,
         hub: this.hub,
+        access,
         treeSize,
         sickness: { status: undefined },
         database,

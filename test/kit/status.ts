@@ -76,6 +76,7 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
     lastSnapshot: { zxid: 0x80, timeMs: 1797836400_500 },
     outstandingRequests: 0,
     diskError: undefined,
+    isPublic: () => true,
     znodeCount: 8,
     ephemeralCount: 2,
     approximateDataBytes: 64,

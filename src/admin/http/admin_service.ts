@@ -128,7 +128,9 @@ export class AdminService {
         return done(makeCommandReply(faults, name, notServing));
       }
       if (command.name === "shed_connections") return void this.#answerShedConnections(request).then(done);
-      const fields = command.fields({ view, settings, parameter: request.parameter });
+      // This port has no logins. An operator who has enabled the word shows all paths anyway.
+      const mayName = (path: string) => settings.enabled.has(command.word ?? "") || view.isPublic(path);
+      const fields = command.fields({ view, settings, mayName, parameter: request.parameter });
       done(makeCommandReply(fields, command.name, null));
     });
   }

@@ -60,8 +60,10 @@ function* listEphemerals(view: StatusView): Iterable<string> {
 }
 
 /** @returns Sessions and ephemerals for HTTP. */
-export function makeDumpFields({ view }: CommandContext): CommandFields {
+export function makeDumpFields({ view, mayName }: CommandContext): CommandFields {
   const expiries = new Map(view.sessionExpirySets().map(([atMs, ids]) => [String(Math.floor(atMs)), ids]));
-  const owned = new Map(Array.from(view.ephemeralsBySession(), ([id, paths]) => [String(id), [...paths]]));
+  const owned = new Map(
+    Array.from(view.ephemeralsBySession(), ([id, paths]) => [String(id), [...paths].filter(mayName)]),
+  );
   return { expiry_time_to_session_ids: expiries, session_id_to_ephemeral_paths: owned };
 }

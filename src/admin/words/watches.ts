@@ -33,14 +33,15 @@ export function watchSummary({ view }: CommandContext): CommandFields {
 }
 
 /** @returns The HTTP form of the `wchc` reply. */
-export function watches({ view }: CommandContext): CommandFields {
-  const lists = new Map(Array.from(view.dataWatchesBySession(), ([id, paths]) => [String(id), [...paths]]));
+export function watches({ view, mayName }: CommandContext): CommandFields {
+  const lists = new Map(
+    Array.from(view.dataWatchesBySession(), ([id, paths]) => [String(id), [...paths].filter(mayName)]),
+  );
   return { session_id_to_watched_paths: lists };
 }
 
 /** @returns The HTTP form of the `wchp` reply. */
-export function watchesByPath({ view }: CommandContext): CommandFields {
-  return {
-    path_to_session_ids: new Map(Array.from(view.watchesByPath("data"), ([path, ids]) => [path, [...ids]])),
-  };
+export function watchesByPath({ view, mayName }: CommandContext): CommandFields {
+  const all = Array.from(view.watchesByPath("data"), ([path, ids]) => [path, [...ids]] as const);
+  return { path_to_session_ids: new Map(all.filter(([path]) => mayName(path))) };
 }

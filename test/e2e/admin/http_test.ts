@@ -8,6 +8,7 @@ import { startServer } from "../../kit/server.ts";
 import { makeTempPath } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 import { startZoon } from "../../kit/zoon.ts";
+import { WireSession } from "../../wire/session.ts";
 
 const portOf = (run: RunningProcess) =>
   until("an HTTP port", () => /HTTP port open address=127\.0\.0\.1:(\d+)/.exec(run.err)?.[1]);
@@ -27,6 +28,28 @@ test("commands, metrics and probes answer on one port", async () => {
   expect((await fetch(`${base}/ready`)).status).toBe(200);
   expect(await run.stop("SIGTERM")).toMatchObject({ code: 0 });
 });
+
+test.each([["srvr", false], ["dump,wchc,wchp", true]])(
+  "with the words %s, commands name the paths below a protected parent: %p",
+  async (words, isNamed) => {
+    const flags = [...server("0").slice(5), "--four-letter-words", words];
+    const run = await startServer({ cfg: null, flags });
+    const session = await WireSession.open(run);
+    await session.create("/open");
+    await session.create("/closed", { acl: [{ perms: 4, scheme: "world", id: "anyone" }] });
+    for (const path of ["/open/shown", "/closed/hidden"]) await session.create(path, { flags: 1 });
+    for (const path of ["/open", "/open/shown", "/closed/hidden", "/closed/missing/hidden"]) {
+      await session.exists(path, true);
+    }
+    for (const name of ["dump", "watches", "watches_by_path", "wchp"]) {
+      const text = await (await fetch(`http://127.0.0.1:${await portOf(run)}/commands/${name}`)).text();
+      expect(["/open/shown", "hidden", '"/open"'].map((path) => text.includes(path)))
+        .toEqual([true, isNamed, name !== "dump"]);
+    }
+    await session.close();
+    await run.stop();
+  },
+);
 
 test("a port that is taken is a warning that names the key, and clients are served", async () => {
   const first = startZoon(server("0"));
