@@ -103,9 +103,10 @@ export function ignoreDiskError<T>(calls: () => T, code?: DiskErrorCode): T | un
  * - `read`: an existing file, for reading
  * - `write`: an existing file, for reading and writing
  * - `create`: a new file; an existing one is emptied
+ * - `private`: like `create`, but a new file gives access only to its owner
  * - `exclusive`: a new file; an existing one is an error (EEXIST)
  */
-export type OpenMode = "read" | "write" | "create" | "exclusive";
+export type OpenMode = "read" | "write" | "create" | "private" | "exclusive";
 
 /** An open file. */
 export interface FileHandle extends Disposable {
@@ -168,11 +169,12 @@ export type FileCall =
   | ReadCall
   | WriteCall
   | Readonly<
-    | { op: "makeDirectory" | "remove" | "removeDirectory" | "fsyncDirectory"; path: string }
+    | { op: "makeDirectory"; path: string; mode?: number }
+    | { op: "remove" | "removeDirectory" | "fsyncDirectory"; path: string }
     | { op: "open"; path: string; mode: OpenMode }
     /** Opens, overwrites and closes a file that already has the length of `bytes`. */
     | { op: "overwrite"; path: string; bytes: Uint8Array }
-    | { op: "rename"; path: string; to: string }
+    | { op: "rename" | "copyMode"; path: string; to: string }
     | { op: "truncate"; file: FileHandle; bytes: number }
     | { op: "fsync"; file: FileHandle }
     | { op: "close"; file: FileHandle }
@@ -212,8 +214,10 @@ export interface AsyncDisk extends DiskReader {
 
 /** A file system that also offers blocking writes: for server startup and offline commands. */
 export interface Disk extends AsyncDisk {
-  /** Creates the directory and missing parents. Succeeds if it already exists. */
-  makeDirectory(path: string): void;
+  /** Creates the directory and missing parents, with `mode` less the umask. Succeeds if it already exists. */
+  makeDirectory(path: string, mode?: number): void;
+  /** Gives one file or directory the permissions of another. */
+  copyMode(from: string, to: string): void;
   open(path: string, mode: OpenMode): DiskFile;
   rename(from: string, to: string): void;
   remove(path: string): void;

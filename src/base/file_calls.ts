@@ -26,6 +26,7 @@ export function runCallBlocking(disk: Disk, call: FileCall): unknown {
     case "open":
       return disk.open(call.path, call.mode);
     case "makeDirectory":
+      return disk.makeDirectory(call.path, call.mode);
     case "remove":
     case "removeDirectory":
     case "fsyncDirectory":
@@ -35,7 +36,8 @@ export function runCallBlocking(disk: Disk, call: FileCall): unknown {
       return file.writeAt(call.bytes, 0);
     }
     case "rename":
-      return disk.rename(call.path, call.to);
+    case "copyMode":
+      return disk[call.op](call.path, call.to);
     case "truncate":
       return (call.file as DiskFile).truncate(call.bytes);
     case "fsync":

@@ -1,6 +1,8 @@
 import {
   access,
   accessSync,
+  chmod,
+  chmodSync,
   close,
   closeSync,
   fdatasync,
@@ -52,8 +54,10 @@ const openFlags: Readonly<Record<OpenMode, string>> = {
   read: "r",
   write: "r+",
   create: "w+",
+  private: "w+",
   exclusive: "wx+",
 };
+const chooseFileMode = (mode: OpenMode) => mode === "private" ? 0o600 : 0o666;
 
 /** Flushes the drive's cache after each fsync. Needed on macOS, where fsync does not do that. */
 const driveFlush = process.platform === "darwin" ? new DriveFlush(fullFsync) : null;
@@ -79,6 +83,7 @@ const verbs: Readonly<Record<FileCall["op"], string>> = {
   fsyncDirectory: "fsync of",
   close: "closing",
   makeDirectory: "creating directory",
+  copyMode: "copying the mode of",
   rename: "renaming",
   remove: "removing",
   removeDirectory: "removing",
@@ -104,10 +109,15 @@ export const nodeDisk: Disk = {
       throw makeDiskError(error as Error, path, verbs.exists);
     }
   },
-  makeDirectory: (path) =>
-    attempt(path, verbs.makeDirectory, () => void mkdirSync(path, { recursive: true })),
+  makeDirectory: (path, mode) =>
+    attempt(path, verbs.makeDirectory, () => void mkdirSync(path, { recursive: true, mode })),
+  copyMode: (from, to) => attempt(from, verbs.copyMode, () => chmodSync(to, statSync(from).mode & 0o7777)),
   open: (path, mode) =>
-    attempt(path, verbs.open, () => new NodeFile(path, openSync(path, openFlags[mode]), "blocking")),
+    new NodeFile(
+      path,
+      attempt(path, verbs.open, () => openSync(path, openFlags[mode], chooseFileMode(mode))),
+      "blocking",
+    ),
   sizeOf: (path) => attempt(path, verbs.size, () => statSync(path).size),
   rename: (from, to) => attempt(from, verbs.rename, () => renameSync(from, to)),
   remove: (path) => attempt(path, verbs.remove, () => unlinkSync(path)),
@@ -147,11 +157,14 @@ function startPathCall(call: Extract<FileCall, { path: string }>, done: Done): v
       return open(
         path,
         openFlags[call.mode],
+        chooseFileMode(call.mode),
         (error, descriptor) =>
           error ? done(error) : done(null, new NodeFile(path, descriptor, "on a thread")),
       );
     case "makeDirectory":
-      return mkdir(path, { recursive: true }, done);
+      return mkdir(path, { recursive: true, mode: call.mode }, done);
+    case "copyMode":
+      return stat(path, (error, stats) => error ? done(error) : chmod(call.to, stats.mode & 0o7777, done));
     case "overwrite":
       return writeFile(path, call.bytes, { flag: openFlags.write }, done);
     case "rename":

@@ -26,6 +26,8 @@ export interface DataDirsOptions {
 }
 
 export const versionDirectory = "version-2";
+/** Of a new `version-2`. Other users get no access, as no ACL protects the data in the files. */
+export const versionDirectoryMode = 0o770;
 
 /** Two mounts of a network file system may look like two directories. A move would then destroy the files. */
 export const sameDirectoryAdvice =
@@ -83,7 +85,8 @@ function createDirectoryDurably(disk: Disk, directory: string): void {
   for (let path = directory; !disk.exists(path) && parentOf(path) !== path; path = parentOf(path)) {
     parents.push(parentOf(path));
   }
-  disk.makeDirectory(directory);
+  if (parents.length > 1) disk.makeDirectory(parentOf(directory));
+  disk.makeDirectory(directory, versionDirectoryMode);
   for (const parent of parents) disk.fsyncDirectory(parent);
 }
 

@@ -5,9 +5,9 @@ import { isMemberKey } from "../quorum/member_lines.ts";
 import { findMember, formatMembershipLines, type Membership } from "../quorum/membership.ts";
 import { escapeValue, withoutKeys } from "../quorum/properties.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { type DiskWork, fileCall, fsyncDirectoryCall } from "./disk_work.ts";
+import { attempt, type DiskWork, fileCall, fsyncDirectoryCall } from "./disk_work.ts";
 import { parentOf } from "./file_names.ts";
-import { readBytes, removeIfExists, writeAtomically } from "./small_files.ts";
+import { readBytes, removeIfExists, writeAtomically, writeAtomicallyLike } from "./small_files.ts";
 
 /**
  * Stores the members of an ensemble that can be reconfigured, in files next to zoo.cfg. A restarted server
@@ -44,9 +44,9 @@ export class DynamicConfig {
       (yield* fileCall({ op: "exists", path })) &&
       decodeLatin1(yield* readBytes(path)) === decodeLatin1(bytes)
     ) {
-      return;
+      return void (yield* attempt({ op: "copyMode", path: this.#zooCfg, to: path }));
     }
-    yield* writeAtomically(path, bytes);
+    yield* writeAtomicallyLike(this.#zooCfg, path, bytes);
   }
 
   /** Stores a proposed membership. It replaces an earlier one. */
@@ -81,7 +81,8 @@ export class DynamicConfig {
         (client !== undefined && /^clientPort(?:Address)?$/.test(key)) ||
         (secureClient !== undefined && /^secureClientPort(?:Address)?$/.test(key)),
     );
-    yield* writeAtomically(
+    yield* writeAtomicallyLike(
+      this.#zooCfg,
       this.#zooCfg,
       encodeLatin1(`${kept}dynamicConfigFile=${escapeValue(dynamicPath)}\n`),
     );

@@ -1,6 +1,6 @@
 /** Files that are read and written in one piece. All functions may throw a `DiskError`. */
 import { parentOf } from "./file_names.ts";
-import { DiskError, type DiskReader, isDiskDamage } from "../base/disk.ts";
+import { DiskError, type DiskReader, isDiskDamage, type OpenMode } from "../base/disk.ts";
 import { attempt, type DiskWork, fileCall, fsyncDirectoryCall, readNow, type ReadWork } from "./disk_work.ts";
 
 /** Maximum length of a text file in a data directory. A longer one is damaged. */
@@ -59,9 +59,19 @@ export function* writeAtomically(path: string, content: string | Uint8Array): Di
   yield* renameDurably(`${path}.tmp`, path);
 }
 
+/** Like {@link writeAtomically}, but with the permissions of `original`, which may keep passwords secret. */
+export function* writeAtomicallyLike(original: string, path: string, content: Uint8Array): DiskWork {
+  // A crash may have left a read-only file.
+  yield* discardFile(`${path}.tmp`);
+  yield* createFile(`${path}.tmp`, content, "private");
+  // Some file systems have one mode for all files, and refuse this.
+  yield* attempt({ op: "copyMode", path: original, to: `${path}.tmp` });
+  yield* renameDurably(`${path}.tmp`, path);
+}
+
 /** Creates a file. Its content is then durable, but its name is not. */
-export function* createFile(path: string, content: string | Uint8Array): DiskWork {
-  using file = yield* fileCall({ op: "open", path, mode: "create" });
+export function* createFile(path: string, content: string | Uint8Array, mode: OpenMode = "create"): DiskWork {
+  using file = yield* fileCall({ op: "open", path, mode });
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
   yield { op: "write", file, chunks: [bytes], position: 0 };
   yield { op: "fsync", file };

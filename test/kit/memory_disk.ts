@@ -352,12 +352,15 @@ export class MemoryDisk implements Disk {
       directory.change((entries) => entries.set(name, made));
     } else if (mode === "exclusive") {
       throw new DiskError("EEXIST", path, "opening");
-    } else if (mode === "create") {
+    } else if (mode === "create" || mode === "private") {
       this.#truncate(node, 0);
     }
     this.openFiles++;
     return this.#handle(path, node);
   }
+
+  /** This disk has no permissions. */
+  copyMode(): void {}
 
   sizeOf(path: string): number {
     this.#begin("sizeOf", path, "reading the size of");

@@ -28,11 +28,11 @@ export function chownToDataDirOwner(dataDir: string, paths: readonly string[]): 
  *
  * @throws {DiskError}
  */
-export function makeDirectoryForServer(dataDir: string, directory: string): void {
+export function makeDirectoryForServer(dataDir: string, directory: string, mode?: number): void {
   const owned = findExistingAncestor(dataDir);
   const existing = findExistingAncestor(directory);
   const missing: string[] = [];
   for (let path = resolve(directory); path !== existing; path = dirname(path)) missing.push(path);
-  nodeDisk.makeDirectory(directory);
+  nodeDisk.makeDirectory(directory, mode);
   chownToDataDirOwner(owned, missing);
 }

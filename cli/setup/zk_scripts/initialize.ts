@@ -8,6 +8,7 @@ import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { findStorage } from "../../lib/server_files/server_storage.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
+import { versionDirectoryMode } from "../../../src/storage/data_dirs.ts";
 import { lockDataDirs } from "../../../src/storage/data_lock.ts";
 import { explainStorageError } from "../../lib/server_files/storage_failure.ts";
 import {
@@ -45,7 +46,8 @@ export function initialize({ configfile: zooCfg = resolveConfigPath(), myid, for
   try {
     for (const directory of directories) {
       rmSync(join(directory, "version-2"), { recursive: true, force: true });
-      makeDirectoryForServer(dataDir, join(directory, "version-2"));
+      makeDirectoryForServer(dataDir, directory);
+      makeDirectoryForServer(dataDir, join(directory, "version-2"), versionDirectoryMode);
     }
     if (myid !== undefined) writeFileSync(join(dataDir, "myid"), `${myid}\n`);
     else rmSync(join(dataDir, "myid"), { force: true });

@@ -150,6 +150,8 @@ export class MovedFiles {
       directory = `${first}-${number}`;
     }
     yield { op: "makeDirectory", path: directory };
+    // Some file systems have one mode for all directories, and refuse this.
+    yield* attempt({ op: "copyMode", path: from, to: directory });
     yield fsyncDirectoryCall(parentOf(directory));
     this.#directories.set(from, directory);
     this.#used.add(directory);
@@ -221,11 +223,22 @@ export function* findExpiredReplacedFiles(
     const isOld = parseDirectoryTime(name) < Math.min(nowMs - replacedKeptMs, sinceMs) ||
       (name.includes(redundantEnding) && snapshots >= replacedSnapshotsMax);
     for (const path of paths) {
-      if (isOld) old.push(...(yield* fileCall({ op: "list", path })).map((file) => joinPath(path, file)));
-      snapshots += (yield* listByZxidInSteps(path, "snapshot")).length;
+      const files = yield* listIfPermitted(path);
+      if (isOld) old.push(...files.map((file) => joinPath(path, file)));
+      snapshots += files.filter((file) => parseZxidFromName(file, "snapshot") !== null).length;
     }
   }
   return old;
+}
+
+/** A directory of old files may belong to another user. That must not end each purge. */
+function* listIfPermitted(path: string): ReadWork<string[]> {
+  try {
+    return yield* fileCall({ op: "list", path });
+  } catch (error) {
+    if (error instanceof DiskError && error.code === "EACCES") return [];
+    throw error;
+  }
 }
 
 /**

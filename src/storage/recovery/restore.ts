@@ -16,7 +16,7 @@ import type { Decision, History, HistoryEntry } from "../../protocol/data_summar
 import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { bootstrapFrom } from "../snapshots/backup.ts";
-import type { DataDirs } from "../data_dirs.ts";
+import { type DataDirs, versionDirectoryMode } from "../data_dirs.ts";
 import { type DiskWork, fileCall, fsyncDirectoryCall, runNow } from "../disk_work.ts";
 import { epochNames } from "./epoch_files.ts";
 import { RecoveryError } from "../errors.ts";
@@ -149,7 +149,7 @@ export function* replaceDataInSteps({ dirs, tree, history, old, aside }: NewData
   const moved = new MovedFiles(aside, tree.lastProcessedZxid);
   // A file with a damaged inode cannot be moved. This call fails for it, before anything has changed.
   for (const path of old.files) if (!moved.mayStay(path)) yield { op: "exists", path };
-  yield { op: "makeDirectory", path: directory };
+  yield { op: "makeDirectory", path: directory, mode: versionDirectoryMode };
   yield fsyncDirectoryCall(parentOf(directory));
   if (old.files.length === 0) yield* removeLeftovers(dirs);
   yield* SnapshotWriter.writeAtOnce({

@@ -92,6 +92,10 @@ export class SimDisk implements Disk {
     this.#block({ op: "rename", path, to });
   }
 
+  copyMode(path: string, to: string): void {
+    this.#block({ op: "copyMode", path, to });
+  }
+
   remove(path: string): void {
     this.#block({ op: "remove", path });
   }

@@ -181,6 +181,14 @@ describe("files that a leader's data replaced", () => {
     return disk.list("/data").flatMap((name) => names.get(name) ?? []);
   }
 
+  test("are skipped if their directory may not be read", () => {
+    const disk = diskWith("snapshot.1");
+    const [closed, open] = [8, 9].map((age) => `/data/${makeOldFilesDirName("replaced", nowMs - age * day)}`);
+    for (const directory of [closed, open]) disk.put(`${directory}/snapshot.5`, whole);
+    disk.fault = ({ path }) => path.startsWith(closed) ? "EACCES" : null;
+    expect(runNow(disk, purgeFiles(dirs, { keep: 3, nowMs }))).toEqual([`${open}/snapshot.5`]);
+  });
+
   test("stay for a week, or as long as every state does", () => {
     expect(left([1, 6, 8])).toEqual([1, 6]);
     expect(left([1, 8, 20], { sinceMs: nowMs - 14 * day })).toEqual([1, 8]);
