@@ -2,11 +2,14 @@
  * Finds a running server by its data. Apache's server takes no lock, and opens no file until the first write
  * after its start.
  */
-import { constants, lstatSync, realpathSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { constants, existsSync, lstatSync, realpathSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { lockName } from "../../../src/storage/data_lock.ts";
+import { historyName } from "../../../src/storage/file_names.ts";
 import { CliError, failure } from "../kit/errors.ts";
+import { dataDirsOf } from "../kit/files/load_data.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import {
   describePortOwner,
@@ -14,6 +17,7 @@ import {
   listProcEntries,
   readProcLink,
 } from "../kit/process/port_owner.ts";
+import { isSameDirectory } from "./same_directory.ts";
 import { findStorage, type ServerStorage } from "./server_storage.ts";
 import { isProcessRunning } from "../../../src/io/process/is_running.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
@@ -24,6 +28,9 @@ import { processIdentity } from "../../../src/io/process/process_identity.ts";
  */
 const apacheMain =
   /\0org\.apache\.zookeeper\.server\.(?:quorum\.QuorumPeerMain|ZooKeeperServerMain)\0(?:\d+\0)?([^\0]+)/;
+
+/** How long a start waits for another server to end, in ms. Apache's stop script does not wait for that. */
+const endingMsMax = 3000;
 
 /**
  * Finds the process that uses the data of a server. It looks for open files, for Apache's servers by their
@@ -54,7 +61,7 @@ export function findDataUser(
   access: "any" | "write",
   procDirectory = "/proc",
 ): { pid: number; description: string } | undefined {
-  const directories = resolveDirectories(dirs);
+  const directories = [dirs.logs, dirs.snapshots].map(realPath);
   const pids = listProcEntries(procDirectory).map(Number).filter((pid) => pid > 0 && pid !== process.pid);
   const isInside = (path: string) => directories.some((directory) => path.startsWith(`${directory}/`));
   for (const pid of pids) {
@@ -64,15 +71,28 @@ export function findDataUser(
     const link = links.find((each) =>
       isInside(readProcLink(each)) && (access === "any" || isOpenForWriting(each))
     );
-    if (link !== undefined) {
+    const isOurs = (path: string) => isSameForProcess(path, procDirectory, pid);
+    if (link !== undefined && isOurs(dirname(readProcLink(link)))) {
       const name = readSystemFile(`${procDirectory}/${pid}/comm`).trim();
       return { pid, description: `process ${pid} (${name}) has ${readProcLink(link)} open` };
     }
-    if (findApacheDataDirectories(`${procDirectory}/${pid}`).some((each) => directories.includes(each))) {
+    const ofApache = findApacheDataDirectories(`${procDirectory}/${pid}`);
+    if (ofApache.some((each) => directories.includes(each) && isOurs(each))) {
       return { pid, description: `process ${pid} is an Apache ZooKeeper server that uses this directory` };
     }
   }
   return undefined;
+}
+
+/** False if the process finds another directory under this path, as in another container. */
+function isSameForProcess(path: string, procDirectory: string, pid: number): boolean {
+  const root = `${procDirectory}/${pid}/root`;
+  if (existsSync(root)) return isSameDirectory(root + path, path);
+  // Of another user's process only the mounts can be read. A container has another source for its root.
+  const [its, own] = [pid, "self"].map((each) =>
+    /^\d+ \d+ (\S+ \S+) \/ /m.exec(readSystemFile(`${procDirectory}/${each}/mountinfo`))?.[1]
+  );
+  return its === own;
 }
 
 /** The permissions of a link in /proc/PID/fd show how the file was opened. */
@@ -84,9 +104,28 @@ function isOpenForWriting(link: string): boolean {
 export function refuseDataInUse(storages: readonly ServerStorage[]): void {
   for (const storage of storages) {
     const user = findProcessUsingData(storage);
-    if (user === undefined) continue;
-    throw failure(`A server is using the data in ${storage.config.storage.dataDir}: ${user}. Stop it first`);
+    if (user !== undefined) throw makeInUseError(storage.config.storage.dataDir, user);
   }
+}
+
+/**
+ * Keeps a server from starting on the data of a running Apache server. The search takes time, so it needs a
+ * reason: the client port may be busy, or Zoon has never used the directory.
+ *
+ * @throws {CliError} If another process writes there. A Zoon server is left to the lock.
+ */
+export async function refuseOtherServer(config: ServerConfig, mayPortBeBusy: boolean): Promise<void> {
+  const [dirs, { dataDir }] = [dataDirsOf(config), config.storage];
+  if (!mayPortBeBusy && existsSync(join(dirs.snapshots, historyName))) return;
+  if (!Object.values(dirs).some(existsSync) || isLockedHere(dataDir)) return;
+  const dueMs = performance.now() + endingMsMax;
+  for (let user; (user = findDataUser(dirs, "write")) !== undefined; await Bun.sleep(100)) {
+    if (performance.now() > dueMs) throw makeInUseError(dataDir, user.description);
+  }
+}
+
+function makeInUseError(dataDir: string, user: string): CliError {
+  return failure(`A server is using the data in ${dataDir}: ${user}. Stop it first`);
 }
 
 /**
@@ -97,16 +136,13 @@ function findApacheDataDirectories(process: string): string[] {
   const [, server] = apacheMain.exec(readSystemFile(join(process, "cmdline"))) ?? [];
   if (server === undefined) return [];
   try {
-    return resolveDirectories(findStorage(resolve(readProcLink(join(process, "cwd")), server)).dirs);
+    const cwd = readProcLink(join(process, "cwd")) || "/";
+    return Object.values(findStorage(resolve(cwd, server)).dirs).map((path) => realPath(resolve(cwd, path)));
   } catch (error) {
     // The Apache server's zoo.cfg cannot be read, or has changed since the server started.
     if (error instanceof CliError) return [];
     throw error;
   }
-}
-
-function resolveDirectories({ logs, snapshots }: DataDirs): string[] {
-  return [...new Set([logs, snapshots])].map(realPath);
 }
 
 export function realPath(path: string): string {

@@ -22,6 +22,8 @@ export type ServerFlags =
     readonly logFormat: "text" | "json";
     readonly json?: true;
     readonly exitWithParent?: true;
+    /** Set if `zkServer.sh` starts the server. */
+    readonly mainClass?: string;
     readonly workers?: string;
     readonly console?: number;
     readonly consoleWrite?: true;

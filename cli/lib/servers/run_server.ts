@@ -21,7 +21,9 @@ import { describePortOwner, findPortOwner } from "../kit/process/port_owner.ts";
 import { nothingToReload, onStopRequest } from "../kit/process/stop_signals.ts";
 import type { ServerFlags } from "../server_files/server_flags.ts";
 import { explainStartError } from "./start_failure.ts";
-import { findDataNearConfig } from "../server_files/data_near_config.ts";
+import { findDataNearConfig, refuseDataNearConfig } from "../server_files/data_near_config.ts";
+import { refuseOtherServer } from "../server_files/data_user.ts";
+import { recordSampleDataDir } from "../server_files/sample_data_dir.ts";
 import { checkOpenFileLimit } from "./open_files.ts";
 
 /** How long a process may take to end by itself after a failed start, ms. */
@@ -38,6 +40,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   ignoreOperatorSignals(logger);
   const { config, notices } = load(file, flags);
   checkOpenFileLimit(config);
+  if (flags.dataDir === undefined) refuseDataNearConfig(config);
   const workers = readWorkers(flags, config);
   logger.info("Starting", { version: processStatus.version, pid: process.pid, config: file ?? "none" });
   const memory = findMemoryLimit(config.memoryBytesMax);
@@ -58,6 +61,8 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   if (nearby !== undefined) logger.warn(nearby.seen, { remedy: `${nearby.advice}, and restart` });
 
   const sharedPorts = await findSharedPorts(config);
+  // A port on another address is not probed, so it may be busy, too.
+  await refuseOtherServer(config, sharedPorts.length > 0 || !ofLocalhost.has(config.client?.host ?? ""));
   const stopStart = new AbortController();
   void stopAsked.then((reason) => stopStart.abort(reason));
   const service = new ServiceStatus();
@@ -80,6 +85,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     setTimeout(() => process.exit(), halfStartedMs).unref();
     throw explainStartError(error, config);
   }
+  if (flags.mainClass !== undefined) recordSampleDataDir(config, logger);
   for (const shared of sharedPorts) {
     logger.warn("Another program listens on this port, too: clients of localhost may reach either", {
       ...shared,

@@ -20,15 +20,16 @@ import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { CliError, ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
+import { refuseDataNearConfig } from "../../lib/server_files/data_near_config.ts";
 import {
   findLockHolderPid,
   findRunningServerPid,
   findServerZooCfg,
   isLockedHere,
   realPath,
+  refuseOtherServer,
 } from "../../lib/server_files/data_user.ts";
 import { loadOwnTls } from "../../lib/server_files/own_server.ts";
-import { sampleConfig } from "../../lib/server_files/sample_config.ts" with { type: "macro" };
 import {
   findInstallationRoot,
   hasOwnConf,
@@ -42,7 +43,9 @@ import {
 
 const usage =
   "Usage: zkServer.sh [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n";
-const logging = { logLevel: "info", logFormat: "text" } as const;
+/** Watchdogs look for Apache's main class in the list of processes. */
+const mainClass = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
+const serverFlags = { logLevel: "info", logFormat: "text", mainClass } as const;
 
 /** How long a server may take to stop, and how long it must run to count as started, in ms. */
 const stopMs = 30_000;
@@ -58,13 +61,12 @@ export async function runZkServer(
   if (action === "version") return printAndSucceed(`Apache ZooKeeper, version ${zookeeperVersion}\n`);
   const zooCfg = resolveConfigPath(file);
   writeErr(`Using config: ${zooCfg}\n`);
-  if (["start", "start-foreground", "restart", "stop"].includes(action ?? "")) warnOfSampleDataDir(zooCfg);
   switch (action) {
     case "start-foreground":
       if (process.platform !== "win32") {
         process.execve?.(process.execPath, buildServerCommand(zooCfg), process.env as Record<string, string>);
       }
-      await (await import("../../lib/servers/run_server.ts")).runServer(zooCfg, logging);
+      await (await import("../../lib/servers/run_server.ts")).runServer(zooCfg, serverFlags);
       return ExitCode.done;
     case "start":
       return await start(zooCfg);
@@ -72,7 +74,7 @@ export async function runZkServer(
       return await stop(zooCfg);
     case "restart":
       // Check zoo.cfg first, so that a server that could not start again is not stopped.
-      loadZooCfg(zooCfg);
+      refuseDataNearConfig(loadZooCfg(zooCfg));
       await stop(zooCfg);
       return await start(zooCfg);
     case "status":
@@ -85,20 +87,6 @@ export async function runZkServer(
   }
 }
 
-/**
- * Install scripts replace the `/tmp/zookeeper` of Apache's sample, which leaves our sample's `dataDir` as it
- * is. The data and the pid file then depend on the current directory.
- */
-function warnOfSampleDataDir(zooCfg: string): void {
-  const dataDir = readDataDirLeniently(zooCfg);
-  if (dataDir === undefined || !sampleConfig().split("\n").includes(`dataDir=${dataDir}`)) return;
-  writeErr(
-    `zoon: warning: dataDir=${dataDir} is still the sample's. It is relative, and now leads to ` +
-      `${toAbsolutePath(dataDir)}. Earlier data lies below the directory in which the server was started ` +
-      `then. In ${zooCfg}, set dataDir to the absolute path of your data\n`,
-  );
-}
-
 /** @returns Undefined if zoo.cfg cannot be read. With `ZOOPIDFILE`, `stop` works without it. */
 function readDataDirLeniently(zooCfg: string): string | undefined {
   try {
@@ -109,14 +97,8 @@ function readDataDirLeniently(zooCfg: string): string | undefined {
   }
 }
 
-/** Watchdogs look for Apache's main class in the list of processes. */
 function buildServerCommand(zooCfg: string): string[] {
-  return [
-    ...getOwnCommand(),
-    "server",
-    "--main-class=org.apache.zookeeper.server.quorum.QuorumPeerMain",
-    zooCfg,
-  ];
+  return [...getOwnCommand(), "server", `--main-class=${mainClass}`, zooCfg];
 }
 
 /** @returns A line for a shell that starts the server with the flags that it would get from this script. */
@@ -191,7 +173,8 @@ function isServerRunning(pid: number, zooCfg: string, pidFile: string): boolean 
 async function start(zooCfg: string): Promise<ExitCode> {
   const config = loadZooCfg(zooCfg);
   const { dataDir, dataLogDir, createDirectories } = config.storage;
-  // The server checks this too, but by then writing the pid file would have created the directory.
+  // The server makes these checks too, but by then writing the pid file would have created the directory.
+  refuseDataNearConfig(config);
   const missing = [dataDir, dataLogDir].find((each) =>
     !createDirectories && !existsSync(join(each, "version-2"))
   );
@@ -204,6 +187,7 @@ async function start(zooCfg: string): Promise<ExitCode> {
   const path = resolvePidFilePath(zooCfg);
   const noted = readPidFile(path);
   const pid = noted === undefined ? undefined : findServerPid(noted, zooCfg, path);
+  if (pid === undefined) await refuseOtherServer(config, true);
   writeOut("Starting zookeeper ... ");
   if (pid !== undefined) {
     writeOut(`already running as process ${pid}.\n`);

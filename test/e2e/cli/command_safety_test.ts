@@ -90,11 +90,15 @@ test("the backup of a stopped server warns, or fails with --require-serving", as
   expect(await zoon("backup save zoo.cfg old.gz")).toMatchObject({ code: 0, err });
 });
 
-test("a server that is started from another directory names the data next to its zoo.cfg", async () => {
-  const elsewhere = startZoon(["server", join(cwd, "zoo.cfg")]);
+test("a server that is started from another directory is refused, unless a flag names its data", async () => {
+  const refused = await startZoon(["server", join(cwd, "zoo.cfg")]).ended;
+  expect([refused.code, refused.err]).toEqual([
+    2,
+    expect.stringContaining(`nearby, in ${join(cwd, "zoon-data")}`),
+  ]);
+  const elsewhere = startZoon(["server", join(cwd, "zoo.cfg"), "--data-dir", "./zoon-data"]);
   await elsewhere.line(/^ready/);
   await elsewhere.stop();
-  expect(elsewhere.err).toContain(`data nearby, in ${join(cwd, "zoon-data")}`);
 });
 
 test("doctor finds a directory and an address that would stop the start", async () => {

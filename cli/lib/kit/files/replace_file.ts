@@ -80,7 +80,7 @@ function giveAway(file: number, { uid, gid }: Owner, mode: number): boolean {
  * @param mode For a new file. One that exists keeps its own, and its owner if that is permitted.
  * @throws The system's error.
  */
-export function replaceFile(path: string, text: string, mode: number): void {
+export function replaceFile(path: string, text: string | Uint8Array, mode: number): void {
   const present = statSync(path, { throwIfNoEntry: false });
   // Write in place to devices and to paths like /dev/stdout, whose file other processes may have open.
   if (present?.isFile() === false || /^\/(?:dev\/(?:std|fd\/)|proc\/)/.test(path)) {

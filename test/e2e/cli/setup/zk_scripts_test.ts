@@ -151,27 +151,58 @@ test("a tutorial can begin with the sample, which hides no other configuration",
   expect(apache.sh("cat conf/zoo_sample.cfg").out).toBe("tickTime=1");
 });
 
-test("while dataDir is the sample's, a start and a stop say where it leads, and status does not", async () => {
-  const { home, write, sh } = install("sample's dataDir", { "elsewhere/file": "" });
-  expect(sh('"$ZOON" install-links bin').out).toContain("set dataDir to an absolute path");
+async function installWithSample(name: string) {
+  const installed = install(name, { "else where/file": "", "third/file": "" });
+  const { home, write, sh } = installed;
+  const port = await freePort();
   const sample = readFileSync(join(home, "conf/zoo_sample.cfg"), "utf8")
-    .replace("clientPort=2181", `clientPort=${await freePort()}\nclientPortAddress=127.0.0.1`);
+    .replace("clientPort=2181", `clientPort=${port}\nclientPortAddress=127.0.0.1`);
   write("conf/zoo.cfg", sample);
-  const countWarnings = (line: string, place = home) =>
-    sh(line).err.split(`now leads to ${realpathSync(place)}/zoon-data. Earlier data lies below`).length - 1;
-  const counts = [
-    countWarnings("zkServer.sh restart"),
-    countWarnings("zkServer.sh start"),
-    countWarnings("zkServer.sh start-foreground"),
-    countWarnings("zkServer.sh status"),
-    countWarnings("cd elsewhere && zkServer.sh stop", join(home, "elsewhere")),
-  ];
-  write("conf/zoo.cfg", sample.replace("./zoon-data", join(home, "zoon-data")));
-  expect(sh("cd elsewhere && zkServer.sh stop")).toMatchObject({
-    out: "Stopping zookeeper ... STOPPED\n",
-    err: `Using config: ${home}/conf/zoo.cfg\n`,
-  });
-  expect(counts).toEqual([1, 1, 1, 0, 1]);
+  const shell = (words: string) =>
+    until(words, () => sh(`"$ZOON" shell -s 127.0.0.1:${port} ${words}`).code === 0);
+  return { ...installed, port, sample, shell, read: () => readFileSync(join(home, "conf/zoo.cfg"), "utf8") };
+}
+
+test("with the sample's data above zoo.cfg, a start from another directory is refused, and writes nothing", async () => {
+  const { home, sh, sample, shell, read, write } = await installWithSample("sample at home");
+  expect(sh("zkServer.sh start").err).toBe(`Using config: ${home}/conf/zoo.cfg\n`);
+  await shell("create /kept");
+  expect([sh("zkServer.sh stop").code, read()]).toEqual([0, sample]);
+  const line = `dataDir=${home}/zoon-data`;
+  for (const action of ["start", "restart", "start-foreground"]) {
+    expect(sh(`cd third && zkServer.sh ${action}`))
+      .toMatchObject({ code: 2, err: expect.stringContaining(`write ${line} into`) });
+  }
+  expect([readdirSync(join(home, "third")), read()]).toEqual([["file"], sample]);
+  write("conf/zoo.cfg", sample.replace("dataDir=./zoon-data", line));
+  sh("cd third && zkServer.sh start");
+  await shell("get /kept");
+  expect(sh("zkServer.sh stop").out).toEndWith("STOPPED\n");
+});
+
+test("a start in another directory writes the path of the sample's dataDir into zoo.cfg", async () => {
+  const { home, sh, sample, shell, read, write } = await installWithSample("sample elsewhere");
+  write("conf/zoo.cfg", sample.replaceAll("\n", "\r\n"));
+  sh("chmod 600 conf/zoo.cfg && cd 'else where' && zkServer.sh start");
+  await shell("create /kept");
+  const line = `dataDir=${realpathSync(home)}/else where/zoon-data`;
+  expect(read()).toBe(sample.replace("dataDir=./zoon-data", line).replaceAll("\n", "\r\n"));
+  expect(sh("ls -l conf/zoo.cfg; cat logs/*").out).toMatch(/^-rw-------.*replaced by its absolute path/s);
+  expect(sh("cd third && zkServer.sh restart").out).toContain("STOPPED");
+  await shell("get /kept");
+  sh("zkServer.sh stop");
+});
+
+test("zoon server, a failed start and a read-only zoo.cfg leave the sample's line", async () => {
+  const { home, sh, sample, shell, read } = await installWithSample("sample unchanged");
+  const server = startProcess([binary, "server", "../conf/zoo.cfg"], { cwd: join(home, "third") });
+  await server.line(/^ready /);
+  expect(sh("cd 'else where' && zkServer.sh start-foreground").code).toBe(1);
+  await server.stop();
+  expect(sh("chmod 444 conf/zoo.cfg && cd third && zkServer.sh start").code).toBe(0);
+  await shell("ls /");
+  expect(sh("cd third && zkServer.sh stop; cat ../logs/*").out).toContain("write this line into the file");
+  expect(read()).toBe(sample);
 });
 
 test("if the pid file names the server's parent, stop ends the server, and sends the parent no signal", async () => {

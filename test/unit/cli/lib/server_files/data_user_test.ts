@@ -44,3 +44,19 @@ test.each([
   );
   expect(findProcessUsingData(findStorage(scratch + "-2"), proc)).toBeUndefined();
 });
+
+test("a process that has another directory under the same path does not use it", () => {
+  const log = join(dataDir, "version-2", "log.1");
+  const own = procWith("container", { open: log });
+  mkdirSync(join(own, "4711", "root", dataDir, "version-2"), { recursive: true });
+  expect(findProcessUsingData(storage, own)).toBeUndefined();
+
+  // The root of another user's process cannot be entered.
+  const foreign = procWith("another user", { open: log });
+  mkdirSync(join(foreign, "self"));
+  writeFileSync(join(foreign, "self", "mountinfo"), "25 1 8:1 / / rw - ext4 /dev/sda1 rw\n");
+  writeFileSync(join(foreign, "4711", "mountinfo"), "90 80 0:52 / / rw - overlay overlay rw\n");
+  expect(findProcessUsingData(storage, foreign)).toBeUndefined();
+  writeFileSync(join(foreign, "4711", "mountinfo"), "90 80 8:1 / / ro - ext4 /dev/sda1 rw\n");
+  expect(findProcessUsingData(storage, foreign)).toContain("process 4711");
+});
