@@ -1,4 +1,5 @@
 /** Service instances as Curator's discovery writes them: one JSON object per znode, with all keys. */
+import { storedData } from "./internals.ts";
 
 /** Curator's kinds of registration. */
 export const serviceTypes = ["DYNAMIC", "STATIC", "PERMANENT", "DYNAMIC_SEQUENTIAL"] as const;
@@ -60,7 +61,7 @@ export function instanceFromJson(data: Uint8Array | null): ServiceInstance | nul
     return null;
   }
   if (typeof value?.name !== "string" || typeof value.id !== "string") return null;
-  return {
+  const instance: ServiceInstance = {
     name: value.name,
     id: value.id,
     address: typeof value.address === "string" ? value.address : null,
@@ -72,4 +73,6 @@ export function instanceFromJson(data: Uint8Array | null): ServiceInstance | nul
     uriSpec: isUriSpec(value.uriSpec) ? value.uriSpec : null,
     enabled: value.enabled !== false,
   };
+  storedData.set(instance, data);
+  return instance;
 }

@@ -7,6 +7,7 @@ import {
   Services,
   type WaitOptions,
 } from "../../../src/recipes/mod.ts";
+import { storedData } from "../../../src/recipes/internals.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { HeldRun } from "../../lib/kit/process/held_command.ts";
 import { warnOnce, writeOut } from "../../lib/kit/output.ts";
@@ -137,10 +138,28 @@ function parseRegistration(
 function parsePayload(payload: string | undefined): unknown {
   if (payload === undefined) return null;
   try {
-    return JSON.parse(payload);
+    return parseKeepingDigits(payload);
   } catch (error) {
     throw wrongUsage(`--payload is not JSON: ${(error as Error).message}`);
   }
+}
+
+/** @returns A value whose numbers `JSON.stringify` writes as they are in the text. */
+function parseKeepingDigits(text: string): unknown {
+  const { rawJSON } = JSON as unknown as { rawJSON(text?: string): unknown };
+  return JSON.parse(
+    text,
+    (_key, value, context?: { source: string }) =>
+      typeof value === "number" ? rawJSON(context?.source) : value,
+  );
+}
+
+function withStoredPayload(found: string | ServiceInstance): string | ServiceInstance {
+  if (typeof found === "string") return found;
+  const { payload = null } = parseKeepingDigits(new TextDecoder().decode(storedData.get(found)!)) as Partial<
+    ServiceInstance
+  >;
+  return { ...found, payload };
 }
 
 /** Registers an instance while a command runs, or until a signal. */
@@ -191,7 +210,7 @@ async function keepRegistered(
 }
 
 function print(found: readonly (string | ServiceInstance)[], json: boolean): void {
-  if (json) return writeOut(`${JSON.stringify(found)}\n`);
+  if (json) return writeOut(`${JSON.stringify(found.map(withStoredPayload))}\n`);
   const lines = found.map((each) =>
     typeof each === "string"
       ? each
