@@ -1,13 +1,14 @@
 import { NoAuthError, NoNodeError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { type CliError, failure, interrupted, wrongUsage } from "../../lib/kit/errors.ts";
-import { formatZkError, noNodeError } from "../../lib/kit/error_text.ts";
+import { formatZkError, isOutcomeUnknown, noNodeError } from "../../lib/kit/error_text.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { deleteSubtree } from "../../lib/subtrees/subtree_delete.ts";
 import { walk } from "../../lib/subtrees/walk.ts";
 import { ifExistsFlag, makeIntegerParser } from "../operands.ts";
-import { describeOperator } from "../script/word_warnings.ts";
+import { describeOperator } from "../script/word_mistakes.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 import { printDryRunNotice } from "./plan_report.ts";
@@ -46,12 +47,14 @@ export const deleteAllCommand = defineCommand({
     const done: { path: string; deleted: number }[] = [];
     const missing: string[] = [];
     const { signal } = shell;
+    const undo = shell.screen === null || isDry ? null : await prepareUndo(shell);
     for (const path of dropNestedPaths(paths)) {
       if (signal.aborted) throw interrupted();
       try {
         const deleted = await (isDry
           ? printSubtreePaths(path, call.json, shell)
-          : deleteOneSubtree(path, call.flags.batch, shell));
+          : deleteOneSubtree(path, call.flags.batch, shell, undo));
+        undo?.paths.add(path);
         done.push({ path, deleted });
       } catch (error) {
         if (!(error instanceof NoNodeError)) throw error;
@@ -66,7 +69,7 @@ export const deleteAllCommand = defineCommand({
     return {
       text: shell.screen === null || deleted === 0
         ? null
-        : await formatSummary(deleted, isDry, done.filter((each) => each.deleted > 0), shell),
+        : undo?.formatSummary(deleted) ?? `${formatCount(deleted, "znode")} would be deleted`,
       json: () => ({
         ...(paths.length === 1 ? done[0] : { paths: done, deleted }),
         ...(isDry ? { dryRun: true } : {}),
@@ -120,15 +123,36 @@ async function requireAll(paths: readonly string[], { client }: Shell): Promise<
 }
 
 /** @returns The number of deleted znodes. */
-function deleteOneSubtree(path: string, batch: number | undefined, shell: Shell): Promise<number> {
+async function deleteOneSubtree(
+  path: string,
+  batch: number | undefined,
+  shell: Shell,
+  undo: Undo | null,
+): Promise<number> {
+  const { client, signal } = shell;
   const progress = shell.progress();
-  return deleteSubtree(shell.client, path, {
-    batch,
-    signal: shell.signal,
-    onFound: (count) => progress.update(() => `${groupDigits(count)} znodes found`),
-    onDeleted: (count, of) =>
-      progress.update(() => `${groupDigits(count)} of ${groupDigits(of)} znodes deleted`),
-  });
+  // An interruption does not wait for this command, and deletes may be in flight.
+  const onInterrupt = () => undo?.adviseAfterStop(path);
+  signal.addEventListener("abort", onInterrupt);
+  try {
+    return await deleteSubtree(client, path, {
+      batch,
+      signal,
+      onFound: (count) => progress.update(() => `${groupDigits(count)} znodes found`),
+      onDeleted(count, of) {
+        undo?.paths.add(path);
+        progress.update(() => `${groupDigits(count)} of ${groupDigits(of)} znodes deleted`);
+      },
+    });
+  } catch (error) {
+    if (undo === null || signal.aborted || error instanceof NoNodeError) throw error;
+    // The transactions behind the refused one may still succeed.
+    const isKnown = !isOutcomeUnknown(error) && await client.sync("/").then(() => true, () => false);
+    undo.adviseAfterStop(...isKnown ? [] : [path]);
+    throw error;
+  } finally {
+    signal.removeEventListener("abort", onInterrupt);
+  }
 }
 
 /** Prints the paths of a subtree, unless the result is JSON. @returns The number of paths. */
@@ -143,26 +167,35 @@ async function printSubtreePaths(root: string, isJson: boolean, shell: Shell): P
   return count;
 }
 
-async function formatSummary(
-  count: number,
-  isDry: boolean,
-  done: readonly { readonly path: string }[],
-  shell: Shell,
-): Promise<string> {
-  const znodes = formatCount(count, "znode");
-  if (isDry) return `${znodes} would be deleted`;
-  const { servers } = shell.session;
+type Undo = Awaited<ReturnType<typeof prepareUndo>>;
+
+/** Gathers what the advice to undo the deletion needs. Call it before the first delete. */
+async function prepareUndo(shell: Shell) {
+  const { client, session: { servers } } = shell;
   // Another terminal has neither this one's directory nor its variables. Unreadable files give no advice,
-  // and no error either, since the znodes are deleted.
+  // and no error either.
   const { findDataOfServers } = await import("../../lib/server_files/target_data.ts");
   const dataDir = await findDataOfServers(servers).catch(() => undefined);
   const dataDirFlag = dataDir === undefined ? "" : ` --data-dir ${quoteForShell(dataDir)}`;
-  const flags = `-s ${quoteForShell(servers)}${dataDirFlag}`;
-  const them = count === 1 ? "it" : "them";
-  return [
-    `Deleted ${znodes}. To get ${them} back, run this on a machine that has a server's data:`,
-    ...done.map(({ path }) => `  zoon undelete ${quoteForShell(path)} ${flags}`),
-  ].join("\n");
+  await client.sync("/");
+  const atFlag = ` --at 0x${zxidToHex(client.lastZxid)}`;
+  /** The subtrees that have lost a znode. */
+  const paths = new Set<string>();
+  const advise = (them: string, moreFlags: string) =>
+    `To get ${them} back, run this on a machine that has a server's data:` +
+    [...paths].map((path) =>
+      `\n  zoon undelete ${quoteForShell(path)} -s ${quoteForShell(servers)}${dataDirFlag}${moreFlags}`
+    ).join("");
+  return {
+    paths,
+    formatSummary: (count: number) =>
+      `Deleted ${formatCount(count, "znode")}. ${advise(count === 1 ? "it" : "them", "")}`,
+    /** The root of a subtree that was deleted in part still exists, so `undelete` needs the zxid. */
+    adviseAfterStop(...uncertain: string[]) {
+      for (const path of uncertain) paths.add(path);
+      if (paths.size > 0) shell.warn(`Some znodes may be deleted. ${advise("them", atFlag)}`);
+    },
+  };
 }
 
 function rootDeletionError(): CliError {
