@@ -2,7 +2,8 @@
 import { type Acl, type NodeAcl, openAcl, Perms, type ZooKeeper } from "../../../mod.ts";
 import { hasUserAndHash } from "../../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../../src/auth/ip_auth.ts";
-import { findIdProblem } from "../../../src/protocol/acl.ts";
+import { findIdProblem, formatIdWarning } from "../../../src/protocol/acl.ts";
+import { wrongUsage } from "../kit/errors.ts";
 import { formatPerms, hasHiddenHash } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Logins } from "./logins.ts";
@@ -104,6 +105,23 @@ export function findLockout(acl: readonly Acl[], oldAcl?: readonly Acl[]): strin
   return hasHiddenHash([wrong])
     ? hiddenHashProblem
     : `has an entry that lets nobody in: ${findIdProblem(wrong)}`;
+}
+
+/** @throws {CliError} If only the super user could correct this ACL. */
+export function refuseLockout(acl: readonly Acl[]): void {
+  const lockout = describeLockout(acl);
+  if (lockout === undefined) return;
+  throw wrongUsage(`${lockout}\nNothing was written, since only the super user could change this ACL again`);
+}
+
+export function describeLockout(acl: readonly Acl[]): string | undefined {
+  const lockout = findLockout(acl);
+  return lockout && (describeWrongId(acl) ?? `The ACL ${lockout}`);
+}
+
+export function describeWrongId(acl: readonly Acl[]): string | undefined {
+  const problem = acl.map(findIdProblem).find((each) => each !== undefined);
+  return problem && formatIdWarning(problem);
 }
 
 /** @returns The syntax that the entry's scheme requires, if the entry violates it; otherwise undefined. */

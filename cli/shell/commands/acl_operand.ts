@@ -1,14 +1,17 @@
-import type { Acl } from "../../../mod.ts";
-import { findIdProblem, formatIdWarning } from "../../../src/protocol/acl.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
-import { findLockout, findViolatedIdSyntax } from "../../lib/subtrees/acls.ts";
+import {
+  describeLockout,
+  describeWrongId,
+  findViolatedIdSyntax,
+  refuseLockout,
+} from "../../lib/subtrees/acls.ts";
 import type { OperandSpec } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 
-/** @returns What is wrong with an ACL. Details are omitted if a variable in the ACL could hold a password. */
+/** @returns What is wrong with an ACL. Details are omitted if the ACL may have a password. */
 export function describeAclFaults(word: Word): string {
-  return word.hasValue ? `Not a valid ACL: ${word.quoted}` : parseAcl(word.text).complaints.join("\n");
+  return word.isSecret ? `Not a valid ACL: ${word.quoted}` : parseAcl(word.text).complaints.join("\n");
 }
 
 /**
@@ -17,7 +20,7 @@ export function describeAclFaults(word: Word): string {
 export const aclOperand: OperandSpec = {
   name: "acl",
   kind: "text",
-  check(word, isPrompt) {
+  check(word) {
     const { acl, complaints } = parseAcl(word.text);
     if (acl.length > 0 && complaints.length > 0) {
       throw wrongUsage(
@@ -25,12 +28,7 @@ export const aclOperand: OperandSpec = {
           "An ACL is a comma-separated list of scheme:id:perms; perms are letters from cdrwa",
       );
     }
-    const lockout = isPrompt === true ? describeLockout(acl) : undefined;
-    if (lockout !== undefined) {
-      throw wrongUsage(
-        `${lockout}\nNothing was written, since only the super user could change this ACL again`,
-      );
-    }
+    refuseLockout(acl);
   },
 };
 
@@ -39,7 +37,7 @@ export function findAclWarnings(word: Word | undefined): string[] {
   if (word === undefined || word.isPending) return [];
   const { acl } = parseAcl(word.text);
   const lockout = describeLockout(acl);
-  // The server refuses an id of the wrong form, so that locks nobody out.
+  // Only `zkCli.sh` sets such an ACL. The server refuses an id of the wrong form, so that locks nobody out.
   if (lockout !== undefined && !acl.some(findViolatedIdSyntax)) {
     return [
       `${lockout}. Once this ACL is set, only the super user can change it, and deleteall may fail. ` +
@@ -48,14 +46,4 @@ export function findAclWarnings(word: Word | undefined): string[] {
   }
   const wrongId = describeWrongId(acl);
   return wrongId === undefined ? [] : [wrongId];
-}
-
-function describeLockout(acl: readonly Acl[]): string | undefined {
-  const lockout = findLockout(acl);
-  return lockout && (describeWrongId(acl) ?? `The ACL ${lockout}`);
-}
-
-function describeWrongId(acl: readonly Acl[]): string | undefined {
-  const problem = acl.map(findIdProblem).find((each) => each !== undefined);
-  return problem && formatIdWarning(problem);
 }
