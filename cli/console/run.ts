@@ -40,7 +40,7 @@ const tlsIsMissing = "accepts only TLS, and this console has no TLS settings tha
  * @throws {CliError} Wrong flags, or the port cannot be opened.
  */
 export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
-  const password = checkAccessAndReadPassword(flags);
+  const givenPassword = checkAccessAndReadPassword(flags);
   const tls = flags.https === undefined ? undefined : readServerKey(flags.https);
   const { hosts, ensembleDir } = await findServers(flags);
   // With a socket, this is the built-in console of these servers.
@@ -52,11 +52,16 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const target = readConnectionString(hosts);
   const lacksTls = flags.words !== undefined && getClientTls() === undefined &&
     await requiresTls(target.servers[0]);
+  // Nobody has asked for the console of a local ensemble, so it lends no login to the users of this machine.
+  const client = flags.socket !== undefined && flags.words === undefined ? {} : buildClientOptions(flags);
+  const hasLogin = Boolean(client.auth?.length || client.sasl || client.tls?.cert);
+  const needsPassword = hasLogin && (givenPassword ?? flags.login ?? flags.socket) === undefined;
+  const password = needsPassword ? randomBytes(12).toString("hex") : givenPassword;
   const sites = await openSites(flags, {
     hosts,
     target,
     servers: await deduplicateServers(target.servers),
-    client: buildClientOptions(flags),
+    client,
     connectProblem: lacksTls ? `${hosts} ${tlsIsMissing}` : undefined,
     mayWrite: flags.write === true,
     user: null,
@@ -104,7 +109,8 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
 
   const access = flags.write === true ? "may write" : "reads only";
   const scheme = tls === undefined ? "http" : "https";
-  writeOut(`${scheme}://${formatHostAndPort(flags.host, server.port ?? flags.port)}/  ${access}  ${hosts}\n`);
+  const url = `${scheme}://${formatHostAndPort(flags.host, server.port ?? flags.port)}/`;
+  writeOut(`${url}  ${access}  ${hosts}\n${needsPassword ? `Password: ${password}\n` : ""}`);
   await new Promise<void>((done) => onStopRequest(flags.socket !== undefined, () => done()));
   await Promise.all([server.stop(true), sites.close()]);
   // Remove the sockets and their directory, in case the server that started this console was killed.
