@@ -10,6 +10,9 @@ the servers only while a page is open.
 By default it listens on 127.0.0.1 and is read-only. With --write the page can create, edit and delete znodes, and kill, pause, cut off
 and start the servers of a local ensemble.
 
+If the console has a login or a client certificate, it makes a password for the page and prints it, unless --login or
+--password-file is given.
+
 Any other address needs --login or --password-file. With --login ZNODE, people sign in as a ZooKeeper user (scheme digest). Users who
 can read ZNODE are admitted, and ACLs limit what they can see and change. Passwords then cross the network, so add --https (see zoon certificates).
 
@@ -42,12 +45,13 @@ export function defineConsoleCommand() {
     .addOption(new Option("--words <path>").hideHelp())
     .addOption(new Option("--snapshot-dir <dir>").hideHelp())
     .addOption(new Option("--print-deleted <path>").hideHelp())
+    .addOption(new Option("--at <zxid>").argParser(Number).hideHelp())
     .addHelpText("after", more)
     .action(async (flags) => {
       const { printDeleted: path, logDir: logs, snapshotDir: snapshots = logs } = flags;
       if (path !== undefined && logs !== undefined && snapshots !== undefined) {
         const { printDeletedSubtree } = await import("./deleted_subtree.ts");
-        return printDeletedSubtree(path, { logs, snapshots });
+        return printDeletedSubtree(path, flags.at, { logs, snapshots });
       }
       const { runConsole } = await import("./run.ts");
       process.exitCode = await runConsole(flags);

@@ -1,16 +1,15 @@
 /** Answers the requests of the console's page. */
 import { z } from "zod";
-import { type ClientOptions, NoAuthError, ZkError } from "../../mod.ts";
+import { NoAuthError, ZkError } from "../../mod.ts";
 import { readRequestTarget } from "../../src/io/network/http_request.ts";
 import { type ConnectionTarget, withChroot } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
-import { CliError } from "../lib/kit/errors.ts";
+import { CliError, isWrongUsage } from "../lib/kit/errors.ts";
 import type { ConsoleSession } from "./console_session.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import type { EnsembleWatch } from "./ensemble_watch.ts";
 import { Stage } from "./happenings.ts";
-import { readPastRights } from "./past_rights.ts";
 import { findRecipes } from "./find_recipes.ts";
 import type { PageEvents, SearchLine, WatchersReply } from "./messages.ts";
 import { safeHeaders } from "./page.ts";
@@ -20,8 +19,7 @@ import { search } from "./search.ts";
 import { readSession, readWatchers } from "./sessions.ts";
 import { listPathsWithPrefix } from "./path_completion.ts";
 import { readRows } from "./tree_rows.ts";
-import { planUndelete } from "./undelete.ts";
-import { measureSubtrees, write, writeRequest, znodePath } from "./write_requests.ts";
+import { preview, write, writeRequest, znodePath } from "./write_requests.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { readDetails } from "./znode_details.ts";
 import { listDeletedZnodes, type LogPlace, readHistory, type ServerFiles } from "./znode_history.ts";
@@ -29,12 +27,12 @@ import { listDeletedZnodes, type LogPlace, readHistory, type ServerFiles } from 
 const path = znodePath;
 const sessionId = z.string().regex(/^0x[\da-f]{1,16}$/);
 const rowsRequest = z.object({
-  open: z.array(path).max(900),
+  // Any text: the address of the page may have an invalid path, which is then not found.
+  open: z.array(z.string()).max(900),
   from: z.int().min(0),
   count: z.int().min(1).max(500),
-  find: path.optional(),
+  find: z.string().optional(),
 });
-const sizeRequest = z.object({ paths: z.array(path).min(1).max(1_000) });
 const serverRequest = z.object({
   action: z.enum(["kill", "start", "pause", "resume", "cut", "heal"]),
   node: z.int().min(0),
@@ -44,8 +42,6 @@ export interface ConsoleServiceOptions {
   readonly target: ConnectionTarget;
   readonly hello: PageEvents["hello"];
   readonly session: ConsoleSession;
-  /** Options for opening the session. */
-  readonly client: ClientOptions;
   readonly ensemble: EnsembleWatch;
   /** Returns the state of all servers, which is sent to a newly opened page. */
   readonly ensembleView: () => EnsembleView;
@@ -69,6 +65,8 @@ class RequestError extends Error {
 /** Handles the page's requests. They must have passed the checks in `guard.ts` first. */
 export class ConsoleService {
   readonly #options: ConsoleServiceOptions;
+  /** One for each watched znode, however often the pages read it. */
+  readonly #listeners = new Map<string, () => void>();
 
   constructor(options: ConsoleServiceOptions) {
     this.#options = options;
@@ -86,7 +84,9 @@ export class ConsoleService {
       if (error instanceof ZkError) {
         return buildErrorResponse(error instanceof NoAuthError ? 403 : 409, await this.#describeError(error));
       }
-      if (error instanceof CliError) return buildErrorResponse(409, error.message);
+      if (error instanceof CliError) {
+        return buildErrorResponse(isWrongUsage(error) ? 400 : 409, error.message);
+      }
       throw error;
     }
   }
@@ -126,13 +126,6 @@ export class ConsoleService {
             path.parse(query.get("path")),
           ),
         );
-      case "GET /api/undelete": {
-        this.#checkWrite();
-        const deleted = path.parse(query.get("path"));
-        return jsonResponse(
-          await planUndelete(session.getOrOpen().client, await this.#locateLogs(), deleted, request.signal),
-        );
-      }
       case "GET /api/session":
         return jsonResponse(await readSession(ensemble.addresses, ask, sessionId.parse(query.get("id"))));
       case "GET /api/watchers":
@@ -143,22 +136,19 @@ export class ConsoleService {
         );
       case "GET /api/search":
         return this.#search(query, request.signal);
-      case "POST /api/size":
-        return jsonResponse(
-          await measureSubtrees(
-            session.getOrOpen().client,
-            sizeRequest.parse(await readJsonBody(request)).paths,
-          ),
-        );
-      case "POST /api/write":
+      case "POST /api/preview":
+      case "POST /api/write": {
         this.#checkWrite();
-        await write(
-          session.getOrOpen().client,
-          writeRequest.parse(await readJsonBody(request)),
-          () => this.#locateLogs(),
-          request.signal,
+        const change = writeRequest.parse(await readJsonBody(request));
+        return jsonResponse(
+          await (route === "POST /api/write" ? write : preview)({
+            client: session.getOrOpen().client,
+            signal: request.signal,
+            findLogs: () => this.#locateLogs(),
+            readRights: () => session.readRights(),
+          }, change),
         );
-        return jsonResponse({ done: true });
+      }
       case "POST /api/server":
         this.#checkWrite();
         return jsonResponse({
@@ -183,8 +173,12 @@ export class ConsoleService {
     const { session, streams } = this.#options;
     const { hello: { user } } = this.#options;
     const { client, lists } = session.getOrOpen();
-    const watched = lists.watchZnode(path, () => streams.send("znode", () => ({ path }), `znode ${path}`));
-    const details = await readDetails(client, path, user, watched);
+    const listener = this.#listeners.get(path) ?? (() => {
+      this.#listeners.delete(path);
+      streams.send("znode", () => ({ path }), `znode ${path}`);
+    });
+    this.#listeners.set(path, listener);
+    const details = await readDetails(client, path, user, lists.watchZnode(path, listener));
     if (details === null) throw new RequestError(404, `Node does not exist: ${path}`);
     return jsonResponse(details);
   }
@@ -205,11 +199,9 @@ export class ConsoleService {
   }
 
   async #locateLogs(): Promise<LogPlace> {
-    const { target: { chroot }, findFiles, session, client } = this.#options;
+    const { target: { chroot }, findFiles, session } = this.#options;
     const files = await findFiles();
-    if (files !== null) {
-      return { files, chroot, mayRead: await readPastRights(session.getOrOpen().client, client) };
-    }
+    if (files !== null) return { files, chroot, mayRead: await session.readRights() };
     throw new RequestError(409, "The console was not given any txn logs. Name them with --log-dir.");
   }
 

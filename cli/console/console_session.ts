@@ -4,6 +4,7 @@
 import { type ClientOptions, openClient, type ZooKeeper } from "../../mod.ts";
 import { ChildLists } from "./child_lists.ts";
 import type { ConnectionView } from "./messages.ts";
+import { type PastRights, readPastRights } from "./past_rights.ts";
 import { anyRequestSize } from "../lib/kit/connect/large_requests.ts";
 
 export interface SessionEvents {
@@ -60,6 +61,16 @@ export class ConsoleSession {
       this.#events.onTree();
     });
     return open;
+  }
+
+  /** Asks in a session of its own: a server without `whoAmI` closes the connection, or even the session. */
+  async readRights(): Promise<PastRights> {
+    const client = openClient(this.#servers, { ...this.#options, readOnlyAllowed: true });
+    try {
+      return await readPastRights(client, this.#options);
+    } finally {
+      void client.close();
+    }
   }
 
   async close(): Promise<void> {

@@ -91,7 +91,6 @@ export class ConsoleSite {
         started: new Date().toISOString(),
       },
       session: this.#session,
-      client,
       ensemble: this.#ensemble,
       ensembleView: () => ({ ...this.#ensemble.view(0), probes: this.#probe.view(0) }),
       streams: this.#streams,

@@ -4,11 +4,13 @@
  */
 import { z } from "zod";
 import { nodeDisk } from "../../src/io/node_disk.ts";
+import { loadZxid } from "../lib/server_files/load_moment.ts";
 import { findStorage } from "../lib/server_files/server_storage.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { LineOutput } from "../lib/kit/output.ts";
+import { hex } from "../lib/kit/text/hex.ts";
 import { getOwnCommand } from "../lib/kit/self.ts";
-import { loadTreeBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
+import { ephemeralError, loadTreeBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
 import { listZnodes } from "../lib/subtrees/tree_znodes.ts";
 import { readErrorMessages } from "./log_search.ts";
 import type { ServerFiles } from "./znode_history.ts";
@@ -32,14 +34,22 @@ const line = z.object({
  * out.
  *
  * @param path As the server has it, without a chroot.
+ * @param at The zxid of the state to print, in place of the one before the last deletion.
  * @throws {CliError} It was not found. The message says why.
  */
-export function printDeletedSubtree(path: string, { logs, snapshots }: ServerFiles): void {
+export function printDeletedSubtree(
+  path: string,
+  at: number | undefined,
+  { logs, snapshots }: ServerFiles,
+): void {
   const dirs = { logs: findStorage(logs).dirs.logs, snapshots: findStorage(snapshots).dirs.snapshots };
-  const found = loadTreeBeforeDeletion({ disk: nodeDisk, dirs }, path);
-  if (found === null) throw failure(`The logs have no deletion of ${path}`);
+  const files = { disk: nodeDisk, dirs };
+  const tree = at === undefined
+    ? loadTreeBeforeDeletion(files, path)?.tree
+    : loadZxid(files, at, `zxid ${hex(at)}`);
+  if (tree === undefined) throw failure(`The logs have no deletion of ${path}`);
   const output = new LineOutput();
-  for (const { data, ...znode } of listZnodes(found.tree, path)) {
+  for (const { data, ...znode } of listZnodes(tree, path)) {
     output.print(`${JSON.stringify({ ...znode, data: data && Buffer.from(data).toString("base64") })}\n`);
   }
   output.end();
@@ -53,10 +63,12 @@ export function printDeletedSubtree(path: string, { logs, snapshots }: ServerFil
  */
 export async function readDeletedSubtree(
   path: string,
+  at: number | undefined,
   { logs, snapshots }: ServerFiles,
   signal: AbortSignal,
 ): Promise<ZnodeContent[]> {
   const flags = ["--print-deleted", path, "--log-dir", logs, "--snapshot-dir", snapshots];
+  if (at !== undefined) flags.push("--at", String(at));
   const load = Bun.spawn([...getOwnCommand(), "console", ...flags], {
     stdout: "pipe",
     stderr: "pipe",
@@ -84,5 +96,6 @@ export async function readDeletedSubtree(
     throw failure(`Reading the files took longer than ${timeMaxMs / 1000} s. Use zoon undelete.`);
   }
   if (load.exitCode !== 0) throw failure(problem);
+  if (znodes.length === 0) throw ephemeralError(path);
   return znodes;
 }

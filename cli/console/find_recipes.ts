@@ -4,7 +4,15 @@ import { type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
 import { isReservedPath } from "../lib/kit/explain_refusal.ts";
 import type { Visited } from "../lib/subtrees/walk.ts";
 import type { RecentChange, RecipeMember, RecipesReply, RecipeView } from "./messages.ts";
-import { type RecipeLine, recognizeRecipe, recognizeSemaphore, semaphoreParts } from "./recipe_layouts.ts";
+import {
+  kazooLockSuffix,
+  type RecipeLine,
+  recognizeKazooSemaphore,
+  recognizeRecipe,
+  recognizeSemaphore,
+  semaphoreParts,
+} from "./recipe_layouts.ts";
+import { bracketIpv6 } from "../../src/base/host.ts";
 import { childPath } from "../../src/protocol/path.ts";
 import { WalkTime, walkWithinLimits } from "./search_limits.ts";
 import { hex } from "../lib/kit/text/hex.ts";
@@ -46,10 +54,13 @@ export async function findRecipes(
   };
   let found = 0;
   const findAt = async (znode: Visited) => {
-    const { path } = znode;
-    const names = [...znode.children!.names()];
-    const line = recognizeRecipe(names, path) ?? await readSemaphore(client, path, names) ??
-      await readService(client, path, names);
+    const names = [...znode.children?.names() ?? []];
+    const isKazoos = znode.path.endsWith(kazooLockSuffix) && !znode.path.endsWith(`/${kazooLockSuffix}`);
+    const path = isKazoos ? znode.path.slice(0, -kazooLockSuffix.length) : znode.path;
+    const line = isKazoos
+      ? recognizeKazooSemaphore(path, await listChildren(client, path), names)
+      : recognizeRecipe(names, path) ?? await readSemaphore(client, path, names) ??
+        await readService(client, path, names);
     if (line === null) return;
     if (++found > recipesMax) return time.abort(`the search stopped after ${recipesMax} results`);
     recipes.push(await readRecipeView(client, path, line));
@@ -58,7 +69,7 @@ export async function findRecipes(
   };
   const { znodes, limit } = await walkWithinLimits(client, from, visitsMax, time.signal, async (batch) => {
     for (const { path, stat } of batch) if (stat !== null) noteChange(path, stat);
-    const parents = batch.filter(({ children }) => children !== null);
+    const parents = batch.filter(({ path, children }) => children !== null || path.endsWith(kazooLockSuffix));
     for (let at = 0; at < parents.length && !time.signal.aborted; at += parentsAtOnce) {
       await Promise.all(parents.slice(at, at + parentsAtOnce).map(findAt));
     }
@@ -77,12 +88,12 @@ async function readRecipeView(
   { kind, members }: RecipeLine,
 ): Promise<RecipeView> {
   const shown = await Promise.all(
-    members.slice(0, membersMax).map(async ({ name, state }): Promise<RecipeMember | null> => {
+    members.slice(0, membersMax).map(async ({ name, state, parent = path }): Promise<RecipeMember | null> => {
       try {
-        const { text, stat } = await client.getData(childPath(path, name));
+        const { text, stat } = await client.getData(childPath(parent, name));
         return {
           name,
-          state,
+          state: kind === "service" && parseInstance(text)?.enabled === false ? "disabled" : state,
           label: (kind === "service" ? formatInstanceAddress(text) : text).slice(0, labelCharacters),
           sinceMs: stat.ctime,
           session: hex(stat.ephemeralOwner),
@@ -109,15 +120,17 @@ async function readSemaphore(
 ): Promise<RecipeLine | null> {
   const { places, queue } = semaphoreParts;
   if (!names.includes(places) || !names.includes(queue)) return null;
-  const lists = await Promise.all([places, queue].map(async (name) => {
-    try {
-      return (await client.getChildren(childPath(path, name))).children;
-    } catch (error) {
-      if (error instanceof ZkError && client.state === "connected") return [];
-      throw error;
-    }
-  }));
+  const lists = await Promise.all([places, queue].map((name) => listChildren(client, childPath(path, name))));
   return recognizeSemaphore(lists[0], lists[1]);
+}
+
+async function listChildren(client: ZooKeeper, path: string): Promise<readonly string[]> {
+  try {
+    return (await client.getChildren(path)).children;
+  } catch (error) {
+    if (error instanceof ZkError && client.state === "connected") return [];
+    throw error;
+  }
 }
 
 /**
@@ -137,8 +150,7 @@ async function readService(
     if (error instanceof ZkError && client.state === "connected") return null;
     throw error;
   }
-  const members = names.map((name) => ({ name, kind: "service", number: null, isShared: true }) as const);
-  return { kind: "service", members: members.map((member) => ({ ...member, state: "member" })) };
+  return { kind: "service", members: names.map((name) => ({ name, state: "member" })) };
 }
 
 /** @returns Null if the data describes no instance. */
@@ -154,8 +166,7 @@ function parseInstance(text: string): z.infer<typeof serviceInstance> | null {
 function formatInstanceAddress(text: string): string {
   const instance = parseInstance(text);
   if (instance === null) return "";
-  const { address, port, sslPort, enabled } = instance;
+  const { address, port, sslPort } = instance;
   const ports = [port ?? "", sslPort === null ? "" : `${sslPort} (TLS)`].filter((each) => each !== "");
-  return [address ?? "", ports.join(", ")].filter((part) => part !== "").join(":") +
-    (enabled ? "" : ", not enabled");
+  return [bracketIpv6(address ?? ""), ports.join(", ")].filter((part) => part !== "").join(":");
 }

@@ -182,7 +182,7 @@ export interface RecipeMember {
   readonly name: string;
   /** The data as truncated text: an id or an address. */
   readonly label: string;
-  readonly state: "holds" | "waits" | "member";
+  readonly state: "holds" | "waits" | "member" | "disabled";
   /** When the participant joined the queue, in ms since 1970. */
   readonly sinceMs: number;
   readonly session: string;
@@ -204,38 +204,52 @@ export interface RecipesReply {
   readonly limit: string | null;
 }
 
+/** The state of a znode that a change is based on. A znode that is created anew repeats its versions. */
+export interface ZnodeVersion {
+  readonly czxid: string;
+  /** The version of the data, or that of the ACL if the ACL is changed. */
+  readonly version: number;
+}
+
 /** A change that the page asks for. Data is base64. */
 export type WriteRequest =
   | { readonly op: "create"; readonly path: string; readonly data: string }
-  /** Sets the data only if the znode still has this version. */
-  | { readonly op: "set"; readonly path: string; readonly data: string; readonly version: number }
-  | { readonly op: "delete"; readonly path: string; readonly version: number }
-  /** Entries such as `digest:user:hash:cdrwa`. They are set only if the ACL still has this version. */
-  | {
-    readonly op: "setAcl";
-    readonly path: string;
-    readonly acl: readonly string[];
-    readonly version: number;
-  }
-  /** Deletes whole subtrees. Refused if they have more than `znodes` znodes. */
-  | { readonly op: "deleteAll"; readonly paths: readonly string[]; readonly znodes: number }
+  | { readonly op: "set"; readonly path: string; readonly data: string } & ZnodeVersion
+  /** Entries such as `digest:user:hash:cdrwa`. */
+  | { readonly op: "setAcl"; readonly path: string; readonly acl: readonly string[] } & ZnodeVersion
+  /** Deletes whole subtrees. A single znode is deleted only if it has `version`. */
+  | { readonly op: "deleteAll"; readonly paths: readonly string[]; readonly version?: number }
   /** Copies or moves the whole subtree. */
   | { readonly op: "copy" | "move"; readonly path: string; readonly to: string }
-  /** Restores a deleted znode and its subtree. Refused unless exactly this many znodes are missing. */
-  | { readonly op: "undelete"; readonly path: string; readonly znodes: number };
+  /** Restores a subtree as it was at the zxid `at` (default: before its last deletion). */
+  | { readonly op: "undelete"; readonly path: string; readonly at?: number };
 
-/** Size of the subtrees that a change would affect. */
-export interface SubtreeSize {
+/** The result of a dry run. */
+export interface Preview {
+  /** Number of znodes that the change affects. */
   readonly znodes: number;
+  /** The first few znodes that a restore creates. */
+  readonly paths?: readonly string[];
+  readonly warnings?: readonly string[];
+  /** What the dry run saw. The write sends it back, and is refused if that has changed. */
+  readonly seen?: string;
 }
 
-/** What restoring a deleted znode would do. */
-export interface UndeletePlan {
-  /** Number of znodes that would be created. `paths` lists the first few. */
-  readonly znodes: number;
+/** The result of a write. */
+export interface Written {
+  /** What went otherwise than the preview said. */
+  readonly losses?: readonly string[];
+  readonly deletion?: Deletion;
+}
+
+/** What is needed to undo one deletion. */
+export interface Deletion {
+  /** The roots of the deleted subtrees. */
   readonly paths: readonly string[];
-  /** Number of znodes that have been recreated since, and would be left unchanged. */
-  readonly kept: number;
+  /** The last zxid before the deletion. */
+  readonly at: number;
+  /** What cannot be restored. */
+  readonly warnings: readonly string[];
 }
 
 /** State of the console's own session. */

@@ -1,15 +1,28 @@
-import { type Acl, type ClientOptions, Perms, ZkError, type ZooKeeper } from "../../mod.ts";
+import {
+  type Acl,
+  type ClientOptions,
+  ConnectionLossError,
+  Perms,
+  ZkError,
+  type ZooKeeper,
+} from "../../mod.ts";
 import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../src/auth/ip_auth.ts";
 import { digestBytes } from "../../src/base/digest_algorithms.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
+import { isAuthEntry } from "../lib/subtrees/acls.ts";
 
 /** Hash algorithms that servers may use for the `digest` scheme. */
 const algorithms = Object.keys(digestBytes);
 const addresses = new IpAuth();
 
-/** Decides whether a past ACL would let this session read. Servers can check only current ACLs. */
-export type PastRights = (acl: readonly Acl[]) => boolean;
+/**
+ * Decides whether a past or future ACL gives this session a permission (default: read). Servers can check
+ * only current ACLs.
+ *
+ * @param ifUnknown The answer if it depends on identities that the server does not report (default: false).
+ */
+export type PastRights = (acl: readonly Acl[], perm?: number, ifUnknown?: boolean) => boolean;
 
 /** @param options The options with which the session was opened. */
 export async function readPastRights(client: ZooKeeper, { auth = [] }: ClientOptions): Promise<PastRights> {
@@ -21,15 +34,23 @@ export async function readPastRights(client: ZooKeeper, { auth = [] }: ClientOpt
       id: computeDigestId(systemHasher, algorithm, text),
     }));
   });
-  const others = (await fetchIdentities(client)).filter(({ scheme }) => scheme !== "digest");
+  // ClickHouse Keeper closes the connection instead of replying.
+  const reported = await fetchIdentities(client).catch((error: unknown) => {
+    if (error instanceof ConnectionLossError) return [];
+    throw error;
+  });
+  const others = reported.filter(({ scheme }) => scheme !== "digest");
   if (others.some(({ scheme }) => scheme === "super")) return () => true;
   const ids = [...digests, ...others];
-  return (acl) => aclAllowsRead(acl, ids);
+  return (acl, perm = Perms.read, ifUnknown = false) =>
+    aclAllows(acl, ids, perm) ||
+    (ifUnknown && reported.length === 0 &&
+      acl.some(({ scheme, perms }) => scheme !== "digest" && perms & perm));
 }
 
 /** @returns True if the ACL lets a client read without a login, from the address of this session. */
 export async function isReadableByEveryone(client: ZooKeeper, acl: readonly Acl[]): Promise<boolean> {
-  return aclAllowsRead(acl, (await fetchIdentities(client)).filter(({ scheme }) => scheme === "ip"));
+  return aclAllows(acl, (await fetchIdentities(client)).filter(({ scheme }) => scheme === "ip"), Perms.read);
 }
 
 /** A user's name as it appears in ACLs. */
@@ -38,13 +59,13 @@ interface Id {
   readonly id: string;
 }
 
-function aclAllowsRead(acl: readonly Acl[], ids: readonly Id[]): boolean {
+function aclAllows(acl: readonly Acl[], ids: readonly Id[], perm: number): boolean {
   const isMeant = (entry: Acl) =>
-    entry.scheme === "world" && entry.id === "anyone" ||
+    entry.scheme === "world" && entry.id === "anyone" || isAuthEntry(entry) ||
     ids.some(({ scheme, id }) =>
       scheme === entry.scheme && (scheme === "ip" ? addresses.matches(id, entry.id ?? "") : id === entry.id)
     );
-  return acl.length === 0 || acl.some((entry) => (entry.perms & Perms.read) !== 0 && isMeant(entry));
+  return acl.length === 0 || acl.some((entry) => (entry.perms & perm) !== 0 && isMeant(entry));
 }
 
 async function fetchIdentities(client: ZooKeeper): Promise<Id[]> {

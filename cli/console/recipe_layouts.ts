@@ -38,7 +38,12 @@ export function parseRecipeName(name: string): RecipeName | null {
 export interface RecipeLine {
   readonly kind: RecipeKind;
   /** The participants, in queue order. */
-  readonly members: readonly (RecipeName & { readonly state: "holds" | "waits" | "member" })[];
+  readonly members: readonly {
+    readonly name: string;
+    readonly state: "holds" | "waits" | "member";
+    /** The znode that `name` is relative to (default: that of the recipe). */
+    readonly parent?: string;
+  }[];
 }
 
 /**
@@ -73,6 +78,23 @@ export function recognizeRecipe(names: readonly string[], path: string = ""): Re
       return { ...member, state: holds ? "holds" : "waits" };
     }),
   };
+}
+
+/** kazoo keeps the waiters of a semaphore in a lock beside it, whose path has this suffix. */
+export const kazooLockSuffix = "-__lock__";
+
+/** @param queue The names in that lock. Its holder waits for a lease, too. @returns Null if it is unused. */
+export function recognizeKazooSemaphore(
+  path: string,
+  leases: readonly string[],
+  queue: readonly string[],
+): RecipeLine | null {
+  const parent = path + kazooLockSuffix;
+  const members = [
+    ...leases.map((name) => ({ name, state: "holds" as const })),
+    ...(recognizeRecipe(queue)?.members ?? []).map(({ name }) => ({ name, parent, state: "waits" as const })),
+  ];
+  return members.length === 0 ? null : { kind: "semaphore", members };
 }
 
 /** The children of a Curator or Zoon semaphore: one holds the leases, the other the waiters. */

@@ -38,7 +38,8 @@ export async function search(
   let unreadData = 0;
   const end = await walkWithinLimits(client, from, visitsMax, time.signal, async (znodes) => {
     const paths: string[] = [];
-    for (const { path: parent, children } of znodes) {
+    for (const { path: parent, depth, children } of znodes) {
+      if (depth === 0) paths.push(parent);
       for (const name of children?.names() ?? []) {
         const path = childPath(parent, name);
         paths.push(path);

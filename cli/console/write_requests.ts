@@ -1,149 +1,245 @@
-/** Carries out the changes that the page asks for. */
+/**
+ * Carries out the changes that the page asks for. A preview and a write both begin with the same dry run, and
+ * the write goes on only if that sees what the preview saw.
+ */
+import { createHash } from "node:crypto";
 import { z } from "zod";
-import type { Acl, ZooKeeper } from "../../mod.ts";
+import { type Acl, Perms, type ZooKeeper } from "../../mod.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
 import { parseAclEntry } from "../lib/kit/text/acl_text.ts";
-import { findLockout } from "../lib/subtrees/acls.ts";
+import { describeWrongId, refuseLockout } from "../lib/subtrees/acls.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
-import { copySubtree, dropEphemerals, moveSubtree, readSubtree } from "../lib/subtrees/subtree_copy.ts";
+import { hex } from "../lib/kit/text/hex.ts";
+import { formatShortList } from "../lib/subtrees/plan_text.ts";
+import { readSubtree } from "../lib/subtrees/subtree_copy.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
-import type { SubtreeSize } from "./messages.ts";
-import { undelete } from "./undelete.ts";
+import { applyTransfer, checkMovePaths, checkNewPath, planTransfer } from "../lib/subtrees/transfer.ts";
+import { collectForbidden, walk } from "../lib/subtrees/walk.ts";
+import type { Preview, Written, ZnodeVersion } from "./messages.ts";
+import type { PastRights } from "./past_rights.ts";
+import { planUndelete } from "./undelete.ts";
 import type { LogPlace } from "./znode_history.ts";
 import { checkDataSize } from "../lib/kit/connect/large_requests.ts";
 import { dropNestedPaths } from "../lib/subtrees/nested_paths.ts";
+import { applyRestore } from "../lib/subtrees/restore_subtree.ts";
 
 /** Maximum number of znodes in one copy: all of them are in memory at once. */
 const copyMax = 100_000;
+const shownMax = 12;
 
-export const znodePath = z.string().max(10_000).refine((text) => {
-  try {
-    return checkPath(text) === text;
-  } catch {
-    return false;
-  }
-}, "is not a znode path");
+/** Parsing throws the shell's {@link CliError} for an invalid path. */
+export const znodePath = z.string().max(10_000).transform((text) => checkPath(text));
 
+const path = znodePath;
 const data = z.base64();
 const version = z.int().min(0);
+const czxid = z.string();
 
 /** The shape of the page's `WriteRequest`. */
 export const writeRequest = z.discriminatedUnion("op", [
-  z.object({ op: z.literal("create"), path: znodePath, data }),
-  z.object({ op: z.literal("set"), path: znodePath, data, version }),
-  z.object({ op: z.literal("delete"), path: znodePath, version }),
+  z.object({ op: z.literal("create"), path, data }),
+  z.object({ op: z.literal("set"), path, data, czxid, version }),
   z.object({
     op: z.literal("setAcl"),
-    path: znodePath,
+    path,
     acl: z.array(z.string().max(1_000)).min(1).max(100),
+    czxid,
     version,
   }),
   z.object({
     op: z.literal("deleteAll"),
-    paths: z.array(znodePath).min(1).max(1_000),
-    znodes: z.int().min(1),
+    paths: z.array(path).min(1).max(1_000),
+    version: version.optional(),
   }),
-  z.object({ op: z.enum(["copy", "move"]), path: znodePath, to: znodePath }),
-  z.object({ op: z.literal("undelete"), path: znodePath, znodes: z.int().min(1) }),
-]);
+  z.object({ op: z.enum(["copy", "move"]), path, to: path }),
+  z.object({ op: z.literal("undelete"), path, at: version.optional() }),
+]).and(z.object({ seen: z.string().optional() }));
 
-type Write = z.infer<typeof writeRequest>;
+type Write<Op = string> = z.infer<typeof writeRequest> & { readonly op: Op };
 
-/**
- * @param findLogs Finds the logs from which deleted znodes come back.
- * @throws {ZkError} @throws {CliError} It was refused; the message says what is done and what is not.
- */
-export async function write(
-  client: ZooKeeper,
-  change: Write,
-  findLogs: () => Promise<LogPlace>,
-  signal: AbortSignal,
-): Promise<void> {
+export interface WriteContext {
+  readonly client: ZooKeeper;
+  readonly signal: AbortSignal;
+  /** Finds the logs from which deleted znodes come back. */
+  findLogs(): Promise<LogPlace>;
+  readRights(): Promise<PastRights>;
+}
+
+interface DryRun extends Preview {
+  /** Replaces the comparison with `seen`. */
+  isCoveredBy?(seen: string): boolean;
+  apply(): Promise<Written | void>;
+}
+
+/** @throws {ZkError} @throws {CliError} It was refused; the message says what is done and what is not. */
+export async function write(context: WriteContext, change: Write): Promise<Written> {
+  const { seen, isCoveredBy, apply } = await runDry(context, change);
+  if (!(isCoveredBy?.(change.seen ?? "") ?? seen === change.seen)) {
+    throw failure("The znodes have changed since the preview. Nothing was written. Review the new preview.");
+  }
+  return await apply() ?? {};
+}
+
+/** @throws {ZkError} @throws {CliError} If the write would be refused. */
+export async function preview(context: WriteContext, change: Write): Promise<Preview> {
+  const { znodes, paths, warnings = [], seen } = await runDry(context, change);
+  const lockout = change.op === "setAcl"
+    ? describeLostAccess(readAcl(change), await context.readRights())
+    : [];
+  return { znodes, paths, warnings: [...warnings, ...lockout], seen };
+}
+
+async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
+  const { client } = context;
+  // Sync first, so that the dry run sees what was just written through another server.
+  await client.sync("/");
   if ("data" in change) await checkDataSize(client, change.path, Buffer.byteLength(change.data, "base64"));
+  if ("czxid" in change) await checkVersion(client, change);
   switch (change.op) {
     case "create":
-      await createWithoutStat(client, change.path, Buffer.from(change.data, "base64"));
-      return;
+      await checkNewPath(client, change.path);
+      return {
+        znodes: 1,
+        apply: async () =>
+          void await createWithoutStat(client, change.path, Buffer.from(change.data, "base64")),
+      };
     case "set":
-      await client.setData(change.path, Buffer.from(change.data, "base64"), change.version);
-      return;
-    case "delete":
-      await client.delete(change.path, change.version);
-      return;
-    case "setAcl":
-      await client.setAcl(change.path, readAcl(change.acl), change.version);
-      return;
+      return {
+        znodes: 1,
+        apply: async () =>
+          void await client.setData(change.path, Buffer.from(change.data, "base64"), change.version),
+      };
+    case "setAcl": {
+      const acl = readAcl(change);
+      refuseLockout(acl);
+      const warnings = [describeWrongId(acl) ?? []].flat();
+      return {
+        znodes: 1,
+        warnings,
+        apply: async () => void await client.setAcl(change.path, acl, change.version),
+      };
+    }
     case "deleteAll":
-      return await deleteAll(client, change, signal);
+      return await runDeleteDry(context, change);
     case "copy":
     case "move":
-      return await copy(client, change, signal);
+      return await runTransferDry(context, change);
     case "undelete":
-      return await undelete(client, await findLogs(), change, signal);
+      return await runUndeleteDry(context, change);
   }
 }
 
-/** @throws {CliError} If an entry is invalid, or the ACL would lock everybody out. */
-function readAcl(entries: readonly string[]): Acl[] {
-  const acl = entries.map(readAclEntry);
-  const lockout = findLockout(acl);
-  if (lockout !== undefined) throw failure(`The ACL ${lockout}. Nothing was changed.`);
-  return acl;
+async function checkVersion(
+  client: ZooKeeper,
+  { op, path, czxid, version }: Write & ZnodeVersion & { path: string },
+): Promise<void> {
+  const { stat } = await client.getAcl(path);
+  if (hex(stat.czxid) !== czxid || (op === "setAcl" ? stat.aversion : stat.version) !== version) {
+    throw failure("Somebody else changed the znode since you read it. Nothing was written.");
+  }
 }
 
-function readAclEntry(text: string): Acl {
+/** @throws {CliError} If an entry is invalid. */
+function readAcl({ acl }: Write<"setAcl">): Acl[] {
   const complaints: string[] = [];
-  const entry = parseAclEntry(text, complaints);
-  if (entry === null || complaints.length > 0) throw failure(complaints.join("; "));
-  return entry;
+  const entries = acl.map((text) => parseAclEntry(text, complaints));
+  if (complaints.length > 0) throw failure(complaints.join("; "));
+  return entries.filter((entry) => entry !== null);
 }
 
-/** Deletes the subtrees, unless they now have more znodes than the user was shown. */
-async function deleteAll(
-  client: ZooKeeper,
-  { paths, znodes }: Extract<Write, { op: "deleteAll" }>,
-  signal: AbortSignal,
-): Promise<void> {
+function describeLostAccess(acl: readonly Acl[], allows: PastRights): string[] {
+  return ([[Perms.read, "read this znode"], [Perms.admin, "change this ACL again"]] as const).flatMap(
+    ([perm, what]) => {
+      if (!acl.some(({ perms }) => perms & perm)) return `Nobody but the super user will be able to ${what}`;
+      if (allows(acl, perm)) return [];
+      return `This console ${allows(acl, perm, true) ? "may" : "will"} not be able to ${what}`;
+    },
+  );
+}
+
+/** Znodes may go after the preview, but none may come, except for an ephemeral in place of another znode. */
+async function runDeleteDry({ client, signal }: WriteContext, change: Write<"deleteAll">): Promise<DryRun> {
+  const paths = dropNestedPaths(change.paths);
   if (paths.includes("/")) throw failure("The root cannot be deleted. Delete its children instead.");
-  // Sync first, so that the count includes znodes just created through another server.
-  await client.sync("/");
-  const now = await measureSubtrees(client, paths);
-  if (now.znodes > znodes) {
-    throw failure(
-      `There are ${now.znodes} znodes now, not ${znodes}: somebody has created more. Nothing was deleted.`,
-    );
+  const ephemerals: string[] = [];
+  let [znodes, newestZxid] = [0, 0];
+  for (const root of paths) {
+    for await (
+      const batch of walk(client, root, { signal, readsData: true, onError: collectForbidden([]) })
+    ) {
+      znodes += batch.length;
+      for (const { path, stat } of batch) {
+        if (stat?.ephemeralOwner) ephemerals.push(path);
+        else newestZxid = Math.max(newestZxid, stat?.czxid ?? 0);
+      }
+    }
   }
-  for (const path of dropNestedPaths(paths)) await deleteSubtree(client, path, { signal });
+  const warnings = ephemerals.length === 0
+    ? []
+    : [`Ephemeral znodes cannot be put back: ${formatShortList(ephemerals)}`];
+  return {
+    znodes,
+    warnings,
+    seen: `${znodes} ${newestZxid}`,
+    isCoveredBy: (seen) => [znodes, newestZxid].every((now, at) => now <= Number(seen.split(" ")[at])),
+    async apply() {
+      const deletion = { paths, at: client.lastZxid, warnings };
+      if (znodes === 1) await client.delete(paths[0], change.version);
+      else for (const path of paths) await deleteSubtree(client, path, { signal });
+      return { deletion };
+    },
+  };
 }
 
-/** @returns The number of znodes in these subtrees. Nested paths are not counted twice. */
-export async function measureSubtrees(client: ZooKeeper, paths: readonly string[]): Promise<SubtreeSize> {
-  const outer = dropNestedPaths(paths);
-  const counts = await Promise.all(outer.map((path) => client.getAllChildrenNumber(path)));
-  return { znodes: counts.reduce((sum, count) => sum + count, outer.length) };
+async function runTransferDry(
+  { client, signal }: WriteContext,
+  { op, path: from, to }: Write<"copy" | "move">,
+): Promise<DryRun> {
+  if (op === "move") checkMovePaths(from, to);
+  const all = await readSubtree(client, from, signal, (count) => {
+    if (count > copyMax) throw failure(`The console copies at most ${copyMax} znodes. Use zoon shell.`);
+  });
+  const transfer = await planTransfer(client, { op, from, to }, all);
+  const { nodes, warnings } = transfer;
+  return {
+    znodes: nodes.length,
+    warnings,
+    // Without the data: a subtree with a heartbeat could never be copied.
+    seen: hashAll(nodes.map(({ relativePath, stat }) => `${relativePath} ${stat.czxid} ${stat.aversion}`)),
+    async apply() {
+      const losses: string[] = [];
+      await applyTransfer(client, transfer, { signal, onLoss: (loss) => losses.push(loss) });
+      return { losses };
+    },
+  };
 }
 
-async function copy(
-  client: ZooKeeper,
-  { op, path: from, to }: Extract<Write, { op: "copy" | "move" }>,
-  signal: AbortSignal,
-): Promise<void> {
-  if (from === "/") throw failure("The root cannot be copied or moved. Select its children instead.");
-  if (to === from || to.startsWith(`${from}/`)) throw failure(`${to} is inside ${from}.`);
-  // Sync first, so that the copy includes znodes just created through another server.
-  await client.sync("/");
-  const { znodes } = await measureSubtrees(client, [from]);
-  if (znodes > copyMax) {
-    throw failure(
-      `${from} has ${znodes} znodes, and the console copies at most ${copyMax}. Use zoon shell.`,
-    );
-  }
-  const nodes = await readSubtree(client, from, signal);
-  const lasting = dropEphemerals(nodes);
-  if (op === "copy") return await copySubtree(client, { from, to, nodes: lasting }, { signal });
-  if (lasting.length < nodes.length) {
-    throw failure(`${from} contains ephemeral or TTL znodes. Nothing was moved.`);
-  }
-  await moveSubtree(client, { from, to, nodes: lasting }, { signal });
+async function runUndeleteDry(
+  { client, findLogs, signal }: WriteContext,
+  change: Write<"undelete">,
+): Promise<DryRun> {
+  const plan = await planUndelete(client, await findLogs(), change, signal);
+  const created = plan.changes.filter((each) => each.action === "create");
+  const kept = plan.changes.filter(({ action }) => action !== "create").map(({ path }) => path);
+  return {
+    znodes: created.length,
+    paths: created.slice(0, shownMax).map(({ path }) => path),
+    warnings: [
+      ...plan.warnings,
+      ...kept.length === 0
+        ? []
+        : [`These znodes exist again, and are not restored: ${formatShortList([...new Set(kept)])}`],
+    ],
+    seen: hashAll(created.flatMap(({ path, znode }) => [path, znode.data ?? "", JSON.stringify(znode.acl)])),
+    async apply() {
+      const losses: string[] = [];
+      await applyRestore(client, plan, { signal, onLoss: (loss) => losses.push(loss) });
+      return { losses };
+    },
+  };
+}
+
+function hashAll(parts: readonly (string | Uint8Array)[]): string {
+  return parts.reduce((hash, part) => hash.update(part).update("\0"), createHash("sha256")).digest("hex");
 }

@@ -1,6 +1,7 @@
 /** Finds the most readable form of a znode's data. */
-import { formatCounter } from "./changes/hex_text.ts";
+import { formatCounter, formatHex } from "./changes/hex_text.ts";
 import { unpack } from "./gzip.ts";
+import { indentJson } from "./indent_json.ts";
 import { escapeInvisibleKeepingLines, formatDateTime } from "./text.ts";
 
 /** A way to show data. */
@@ -49,6 +50,41 @@ export function isReadable(text: string): boolean {
   return !/[\0-\x08\x0e-\x1a\x1c-\x1f]/.test(text);
 }
 
+/** @returns Both versions in the most readable form in which they differ. */
+export async function formatForDiff(
+  before: Uint8Array<ArrayBuffer>,
+  after: Uint8Array<ArrayBuffer>,
+): Promise<readonly [string, string]> {
+  const both = await Promise.all([before, after].map(buildDataViews));
+  const pairs = (["json", "text", "number"] as const)
+    .map((form) =>
+      both.map(({ views, bytes }) => bytes === 0 ? "" : views.find((view) => view.form === form)?.text)
+    )
+    .filter((pair): pair is [string, string] =>
+      !pair.includes(undefined) && !both.some(({ isCut }) => isCut)
+    );
+  const isSame = before.length === after.length && before.every((byte, at) => byte === after[at]);
+  return pairs.find(([old, now]) => isSame || old !== now) ?? formatDifferingRows(before, after);
+}
+
+/** @returns The rows of two hex dumps that differ. Past the limit, the bytes that differ are counted. */
+function formatDifferingRows(before: Uint8Array, after: Uint8Array): [string, string] {
+  const offsets = new Set<number>();
+  let more = 0;
+  for (let at = 0; at < Math.max(before.length, after.length); at++) {
+    if (before[at] === after[at]) continue;
+    if (offsets.size < hexBytesMax / 16 || offsets.has(at - at % 16)) offsets.add(at - at % 16);
+    else more++;
+  }
+  const formatRows = (bytes: Uint8Array) =>
+    [...offsets].filter((at) => at < bytes.length).map((at) => formatHexRow(bytes, at));
+  if (offsets.size === 0) return [formatHexView(before), formatHexView(after)];
+  return [
+    formatRows(before).join("\n"),
+    [...formatRows(after), ...more > 0 ? [`… ${more} more bytes differ`] : []].join("\n"),
+  ];
+}
+
 export async function buildDataViews(packed: Uint8Array<ArrayBuffer>): Promise<ReadableData> {
   const { bytes, packing, isCut } = await unpack(packed);
   const views: DataShape[] = [];
@@ -67,16 +103,8 @@ export async function buildDataViews(packed: Uint8Array<ArrayBuffer>): Promise<R
 
 /** @returns Indented JSON, with dates beside timestamps; null unless it is an object or array. */
 function formatJsonView(text: string): string | null {
-  if (!/^\s*[[{]/.test(text)) return null;
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return null;
-  }
-  // Skip JSON with very long numbers: parsing them as doubles would change their digits.
-  if (/(?<![\w."])-?\d{16,}(?![\w"])/.test(text)) return null;
-  return escapeInvisibleKeepingLines(JSON.stringify(value, null, 2)).replace(
+  const json = indentJson(text);
+  return json && escapeInvisibleKeepingLines(json).replace(
     /^(\s*(?:"(?:[^"\\]|\\.)*": )?)(\d{10}|\d{13}|"\d{13}")(,?)$/gm,
     (line, _before, digits) => `${line}${formatDateNote(digits.replaceAll('"', ""))}`,
   );
@@ -99,12 +127,13 @@ function formatNumberView(bytes: Uint8Array): string | null {
 /** @returns A hex dump: each line has an offset, 16 bytes in hex, and the same bytes as characters. */
 export function formatHexView(bytes: Uint8Array): string {
   const lines: string[] = [];
-  for (let at = 0; at < Math.min(bytes.length, hexBytesMax); at += 16) {
-    const row = [...bytes.subarray(at, at + 16)];
-    const digits = row.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
-    const characters = row.map((byte) => byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : "·");
-    lines.push(`${at.toString(16).padStart(6, "0")}  ${digits.padEnd(47)}  ${characters.join("")}`);
-  }
+  for (let at = 0; at < Math.min(bytes.length, hexBytesMax); at += 16) lines.push(formatHexRow(bytes, at));
   if (bytes.length > hexBytesMax) lines.push(`… ${bytes.length - hexBytesMax} more bytes`);
   return lines.join("\n");
+}
+
+function formatHexRow(bytes: Uint8Array, at: number): string {
+  const row = bytes.subarray(at, at + 16);
+  const characters = [...row].map((byte) => byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : "·");
+  return `${at.toString(16).padStart(6, "0")}  ${formatHex(row).padEnd(47)}  ${characters.join("")}`;
 }

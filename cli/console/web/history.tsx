@@ -2,7 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryEntry, HistoryReply } from "../messages.ts";
 import { get } from "./api.ts";
-import { buildDataViews, decodeBase64 } from "./data_view.ts";
+import { decodeBase64, formatForDiff } from "./data_view.ts";
 import { SideBySide } from "./diff_text.tsx";
 import { Session } from "./session.tsx";
 import { formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
@@ -103,13 +103,13 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
 }) {
   const [texts, setTexts] = useState<readonly [string, string] | null>(null);
   useEffect(() => {
-    void Promise.all([formatData(before), formatData(data)]).then(setTexts);
+    void formatForDiff(decodeBase64(before ?? ""), decodeBase64(data ?? "")).then(setTexts);
   }, [before, data]);
   const hasData = kind === "create" || kind === "setData";
   return (
     <div class="version">
       <p>
-        By session <Session id={session} />
+        By session <Session key={session} id={session} />
       </p>
       {data === null
         ? (
@@ -128,8 +128,4 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
       )}
     </div>
   );
-}
-
-async function formatData(data: string | null): Promise<string> {
-  return data === null || data === "" ? "" : (await buildDataViews(decodeBase64(data))).views[0].text;
 }

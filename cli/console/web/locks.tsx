@@ -1,8 +1,8 @@
-/** Shows locks, elections and services, with their holders, waiters and members, and the age of each. */
+/** Shows locks, elections and services, with their holders, waiters and members, and when each joined. */
 import type { RecipeKind, RecipeMember, RecipeView } from "../messages.ts";
 import { toHref } from "./place.ts";
 import { Session } from "./session.tsx";
-import { escapeInvisible, formatDuration, formatInteger } from "./text.ts";
+import { escapeInvisible, formatInteger, formatTimeAgo } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 
@@ -82,10 +82,10 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
             <bdi title={member.name}>
               {escapeInvisible(member.label) || <span class="quiet">no name</span>}
             </bdi>{" "}
-            {member.sinceMs > 0 && <small>for {formatDuration(Date.now() - member.sinceMs)}</small>}
+            {member.sinceMs > 0 && <small>joined {formatTimeAgo(member.sinceMs)}</small>}
             <br />
             <small>
-              session <Session id={member.session} />
+              session <Session key={member.session} id={member.session} />
             </small>
           </li>
         ))}
@@ -96,10 +96,10 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
 }
 
 function chooseMemberTone({ state }: RecipeMember): string {
-  return state === "waits" ? "warn" : state === "holds" ? "lead" : "good";
+  return state === "waits" || state === "disabled" ? "warn" : state === "holds" ? "lead" : "good";
 }
 
 function describeMemberState(kind: RecipeKind, { state }: RecipeMember): string {
   if (state === "holds") return kind === "election" ? "leader" : "holder";
-  return kind === "service" ? "up" : state;
+  return kind === "service" && state === "member" ? "up" : state;
 }

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
-import type { Change } from "./changes/change.ts";
+import type { Written } from "../messages.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
 import { Greeting } from "./greeting.tsx";
 import { Undo } from "./changes/undo.tsx";
@@ -26,18 +26,21 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
 }) {
   const [isSearching, setIsSearching] = useState(false);
   const [marked, setMarked] = useState(nothing);
-  /** The bulk change that the user has begun for the marked znodes. */
-  const [change, setChange] = useState<Change | null>(null);
-  /** The paths that were deleted last; null once they are restored or the user has dismissed the offer. */
-  const [deleted, setDeleted] = useState<readonly string[] | null>(null);
-  const onDeleted = (paths: readonly string[]) => setDeleted(abilities.hasHistory ? paths : null);
+  /** True while the form to delete the marked znodes is open. */
+  const [isDeleting, setIsDeleting] = useState(false);
+  /** The last write that can be undone, or has lost something; null once the user has dealt with it. */
+  const [written, setWritten] = useState<Written | null>(null);
+  const onWritten = (next: Written) => {
+    if (next.deletion === undefined ? next.losses?.length : abilities.hasHistory) setWritten(next);
+  };
+  if (isDeleting && marked.size === 0) setIsDeleting(false);
   const marks: Marks = {
     paths: marked,
     toggle: (each) => setMarked((before) => before.symmetricDifference(new Set([each]))),
   };
   const clear = () => {
     setMarked(nothing);
-    setChange(null);
+    setIsDeleting(false);
   };
   return (
     <div class="split" hidden={!isShown}>
@@ -55,21 +58,21 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
         {marked.size > 0 && (
           <p class="marked" role="status">
             <b>{formatInteger(marked.size)} marked</b>
-            <button type="button" onClick={() => setChange({ op: "deleteAll", paths: [...marked] })}>
+            <button type="button" onClick={() => setIsDeleting(true)}>
               Delete …
             </button>
             <button type="button" onClick={clear}>Clear</button>
           </p>
         )}
       </section>
-      {change !== null
+      {isDeleting && marked.size > 0
         ? (
           <article class="znode">
             <ChangeForm
-              change={change}
+              change={{ op: "deleteAll", paths: [...marked] }}
               now={null}
               onDone={clear}
-              onDeleted={onDeleted}
+              onWritten={onWritten}
               onRefused={() => {}}
             />
           </article>
@@ -78,14 +81,14 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
           <ZnodePanel
             key={path}
             path={path}
-            onDeleted={onDeleted}
+            onWritten={onWritten}
             abilities={abilities}
             changes={returns + (znodeChange.path === path ? znodeChange.count : 0)}
           >
             {path === "/" && isShown && <Greeting key="greeting" ensemble={ensemble} isLocal={isLocal} />}
           </ZnodePanel>
         )}
-      {deleted !== null && <Undo key={deleted.join()} paths={deleted} onDone={() => setDeleted(null)} />}
+      {written !== null && <Undo key={written} written={written} onDone={() => setWritten(null)} />}
     </div>
   );
 }

@@ -1,21 +1,12 @@
 /** Shows a znode's metadata: everything except its data. */
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
 import type { ZnodeDetails } from "../messages.ts";
 import { formatPermissions } from "./changes/acl_entries.ts";
 import { Session } from "./session.tsx";
 import { escapeInvisible, formatDateTime, formatDuration, formatInteger, formatTimeAgo } from "./text.ts";
 import { Watchers } from "./watchers.tsx";
 
-/** Refresh interval of the displayed ages. */
-const refreshMs = 10_000;
-
 export function ZnodeFacts({ details }: { readonly details: ZnodeDetails }) {
-  const [, redraw] = useState(0);
-  useEffect(() => {
-    const timer = setInterval(() => redraw((count) => count + 1), refreshMs);
-    return () => clearInterval(timer);
-  }, []);
   const { stat, kind, ttlMs, acl, aclProblem, path } = details;
   const rows: readonly (readonly [string, ComponentChildren])[] = [
     ["Kind", describeKind(kind, ttlMs)],

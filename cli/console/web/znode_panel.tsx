@@ -1,7 +1,7 @@
 /** The selected znode. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ZnodeDetails } from "../messages.ts";
+import type { Written, ZnodeDetails } from "../messages.ts";
 import { get, isUnanswered, Refused } from "./api.ts";
 import { formatAclEntry } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";
@@ -19,6 +19,9 @@ import { formatBytes } from "../../lib/kit/text/quantities.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
+/** No watch reports a change of the ACL, so the znode is read again after this time. */
+const refreshMs = 10_000;
+
 interface Shown {
   readonly details: ZnodeDetails;
   readonly bytes: Bytes;
@@ -30,12 +33,12 @@ export interface Abilities {
   readonly hasHistory: boolean;
 }
 
-export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes, onDeleted, children }: {
+export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes, onWritten, children }: {
   readonly path: string;
   readonly abilities: Abilities;
   /** Incremented when the znode changes. */
   readonly changes: number;
-  readonly onDeleted: (paths: readonly string[]) => void;
+  readonly onWritten: (written: Written) => void;
   /** Content shown above the data. */
   readonly children?: ComponentChildren;
 }) {
@@ -45,6 +48,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
   const [reads, setReads] = useState(0);
   useEffect(() => {
     const own = new AbortController();
+    let timer: ReturnType<typeof setTimeout>;
     (async () => {
       try {
         const details = await readWhileVisible(
@@ -60,20 +64,24 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
         // Keep the current content. A banner reports the lost connection.
         if (!own.signal.aborted && !(isUnanswered(error) && shown !== null)) setProblem(error as Error);
       }
+      if (!own.signal.aborted) timer = setTimeout(() => setReads((count) => count + 1), refreshMs);
     })();
-    return () => own.abort();
+    return () => {
+      own.abort();
+      clearTimeout(timer);
+    };
   }, [path, changes, reads]);
 
   const form = change !== null && (
     <ChangeForm
-      key={change.op}
+      key={change}
       change={change}
       now={shown === null || problem !== null ? null : toCurrentState(shown)}
       onDone={() => {
         setChange(null);
         setReads((count) => count + 1);
       }}
-      onDeleted={onDeleted}
+      onWritten={onWritten}
       onRefused={() => setReads((count) => count + 1)}
     />
   );
@@ -113,21 +121,22 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
       </article>
     );
   }
-  const { details, bytes } = shown;
+  const { details } = shown;
   return (
     <article class="znode">
       <Head path={path}>
-        {mayWrite && <Actions details={details} bytes={bytes} onChange={setChange} />}
+        {mayWrite && <Actions details={details} onChange={setChange} />}
       </Head>
       {form}
       {children}
       <Data shown={shown} />
       <section aria-label="Details">
         <h2>Details</h2>
-        <ZnodeFacts key={path} details={details} />
+        <ZnodeFacts key={details.stat.czxid} details={details} />
       </section>
       {hasHistory && (
         <History
+          key={details.stat.czxid}
           path={path}
           onPutBack={mayWrite ? (data) => setChange({ op: "putBack", path, data }) : null}
         />
@@ -140,7 +149,13 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
 }
 
 function toCurrentState({ details: { stat, acl }, bytes }: Shown): Present {
-  return { data: bytes, version: stat.version, acl: acl.map(formatAclEntry), aclVersion: stat.aversion };
+  return {
+    czxid: stat.czxid,
+    data: bytes,
+    version: stat.version,
+    acl: acl.map(formatAclEntry),
+    aclVersion: stat.aversion,
+  };
 }
 
 function Head({ path, children }: { readonly path: string; readonly children?: ComponentChildren }) {
@@ -163,12 +178,11 @@ function Head({ path, children }: { readonly path: string; readonly children?: C
   );
 }
 
-function Actions({ details, bytes, onChange }: {
+function Actions({ details, onChange }: {
   readonly details: ZnodeDetails;
-  readonly bytes: Bytes;
   readonly onChange: (change: Change) => void;
 }) {
-  const { path, stat: { version, aversion }, acl, dataProblem, aclProblem } = details;
+  const { path, dataProblem, aclProblem } = details;
   const isRoot = path === "/";
   const begin = (change: Change) => () => onChange(change);
   return (
@@ -176,7 +190,7 @@ function Actions({ details, bytes, onChange }: {
       <button
         type="button"
         disabled={dataProblem !== null}
-        onClick={begin({ op: "set", path, before: bytes, version })}
+        onClick={begin({ op: "set", path })}
       >
         Edit
       </button>
@@ -186,12 +200,7 @@ function Actions({ details, bytes, onChange }: {
       <button
         type="button"
         disabled={aclProblem !== null}
-        onClick={begin({
-          op: "setAcl",
-          path,
-          before: acl.map(formatAclEntry),
-          version: aversion,
-        })}
+        onClick={begin({ op: "setAcl", path })}
       >
         ACL
       </button>

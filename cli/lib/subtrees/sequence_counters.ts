@@ -107,9 +107,20 @@ export function planCounters(
     const [from, to] = [(old?.sequence ?? 0) + created, znode.sequence!];
     return from < to ? { action: "advanceCounter", path, from, to } : [];
   }).sort((one, other) => (one.to - one.from) - (other.to - other.from));
+  // The counters that matter come first: those of znodes with a numbered child.
+  const inUse = findNumberedParents(sources.map(({ znode }) => znode));
+  const first = new Set(
+    numbered.filter(({ znode }) => inUse.has(znode.relativePath)).map(({ path }) => path),
+  );
+  const isFirst = ({ path, from, to }: Counter) => Number(first.has(path) && to - from <= stepsMax);
   let stepsLeft = stepsMax;
-  const counters = gaps.filter(({ from, to }) => (stepsLeft -= to - from) >= 0);
-  const losses = gaps.slice(counters.length)
+  const kept = new Set(
+    gaps.toSorted((one, other) => isFirst(other) - isFirst(one)).filter(({ from, to }) =>
+      (stepsLeft -= to - from) >= 0
+    ),
+  );
+  const counters = gaps.filter((gap) => kept.has(gap));
+  const losses = gaps.filter((gap) => !kept.has(gap))
     .map((gap) =>
       describeLoss(gap, `a single command can advance counters by at most ${groupDigits(stepsMax)} in total`)
     );

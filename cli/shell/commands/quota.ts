@@ -1,13 +1,17 @@
-import { NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
-import { withoutStat } from "../../../src/client/internals.ts";
-import { type Answer, defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
+import { NoNodeError, type ZooKeeper } from "../../../mod.ts";
+import { type Answer, defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { checkPath } from "../../lib/kit/path_check.ts";
-import { limitsName, noRootQuota, quotaLimitsPath, quotaRoot } from "../../lib/kit/explain_refusal.ts";
-import { listSubtree } from "../../lib/subtrees/subtree.ts";
+import { noRootQuota, quotaLimitsPath, quotaRoot } from "../../lib/kit/explain_refusal.ts";
+import {
+  checkNoQuotaAbove,
+  checkNoQuotaBelow,
+  createQuota,
+  quotaStatsPath,
+  readRecord,
+  removeQuotaZnodes,
+} from "../../lib/subtrees/quota_znodes.ts";
 import { StatsTrack } from "../../../src/tree/stats_track.ts";
-
-const statsName = "zookeeper_stats";
 
 type QuotaKey = (typeof keys)[keyof typeof keys];
 
@@ -56,7 +60,7 @@ export const setQuotaCommand = defineCommand({
       throw failure(`${path} does not exist.`, { code: "NONODE", path });
     }
     if (path === "/") throw wrongUsage(noRootQuota, "Path must not end with / character");
-    await checkNoQuotaBelow(client, path, shell);
+    await checkNoQuotaBelow(client, path, shell.signal);
     await checkNoQuotaAbove(client, path);
     const { limits, stats } = await writeLimit(client, path, limit);
     const warnings = listExceededLimits(limits, stats);
@@ -152,35 +156,6 @@ function readLimit(flags: FlagValues<typeof limitFlags>): Limit {
   return { key, value };
 }
 
-/** @throws {CliError} If a descendant has a quota. */
-async function checkNoQuotaBelow(client: ZooKeeper, path: string, shell: Shell): Promise<void> {
-  const own = `${quotaRoot}${path}`;
-  let paths: string[];
-  try {
-    paths = await listSubtree(client, own, { signal: shell.signal });
-  } catch (error) {
-    if (error instanceof NoNodeError) return;
-    throw error;
-  }
-  const other = paths.find((each) => each.endsWith(`/${limitsName}`) && each !== quotaLimitsPath(path));
-  if (other === undefined) return;
-  const child = other.slice(quotaRoot.length, -limitsName.length - 1);
-  throw failure(`${path} has a child ${child} which has a quota`, { code: "QUOTAEXISTS", path });
-}
-
-/** @throws {CliError} If an ancestor has a quota. */
-async function checkNoQuotaAbove(client: ZooKeeper, path: string): Promise<void> {
-  const parents = listAncestorPaths(path);
-  const found = await Promise.all(parents.map((parent) => client.exists(quotaLimitsPath(parent))));
-  const at = found.findIndex((stat) => stat !== null);
-  if (at >= 0) {
-    throw failure(`${path} has a parent ${parents[at]} which has a quota`, {
-      code: "QUOTAEXISTS",
-      path,
-    });
-  }
-}
-
 async function writeLimit(
   client: ZooKeeper,
   path: string,
@@ -197,57 +172,10 @@ async function writeLimit(
   return { limits, stats: await readRecord(client, quotaStatsPath(path)) };
 }
 
-async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack): Promise<void> {
-  const nodes = ["", ...listAncestorPaths(path), path].map((each) => `${quotaRoot}${each}`);
-  const missing = (await Promise.all(nodes.map((node) => client.exists(node))))
-    .map((stat, at) => stat === null ? nodes[at] : null).filter((node) => node !== null);
-  // The server starts counting when the limits znode is created, and writes the usage to the stats znode.
-  const usage = new StatsTrack("count=0,bytes=0");
-  const multi = client.multi();
-  for (const node of missing) multi.create(node, null, withoutStat());
-  multi.create(quotaLimitsPath(path), limits.toString(), withoutStat());
-  multi.create(quotaStatsPath(path), usage.toString(), withoutStat());
-  await multi.commit();
-}
-
-/**
- * Gives the quota of a znode that was moved to its new path.
- *
- * @throws {CliError} A znode above or below that has a quota. The old one is removed all the same.
- * @throws {ZkError}
- */
-export async function moveQuota(shell: Shell, from: string, to: string): Promise<void> {
-  const { client } = shell;
-  const limits = await readRecord(client, quotaLimitsPath(from));
-  await removeQuotaZnodes(client, from);
-  await checkNoQuotaAbove(client, to);
-  await checkNoQuotaBelow(client, to, shell);
-  if (await client.exists(quotaLimitsPath(to)) !== null) await removeQuotaZnodes(client, to);
-  await createQuota(client, to, limits);
-}
-
 async function removeLimit(client: ZooKeeper, path: string, key: QuotaKey): Promise<void> {
   const limits = await readRecord(client, quotaLimitsPath(path));
   limits[key] = -1n;
   await client.setData(quotaLimitsPath(path), limits.toString());
-}
-
-/** Deletes a quota's limits and stats znodes, then those parents that have no other quota below them. */
-async function removeQuotaZnodes(client: ZooKeeper, path: string): Promise<void> {
-  const own = `${quotaRoot}${path}`;
-  const multi = client.multi();
-  for (const name of [limitsName, statsName]) {
-    if (await client.exists(`${own}/${name}`) !== null) multi.delete(`${own}/${name}`);
-  }
-  await multi.commit();
-  for (let node = own; node !== quotaRoot; node = node.slice(0, node.lastIndexOf("/"))) {
-    try {
-      await client.delete(node);
-    } catch (error) {
-      if (error instanceof NotEmptyError) return;
-      if (!(error instanceof NoNodeError)) throw error;
-    }
-  }
 }
 
 function listExceededLimits(limits: StatsTrack, stats: StatsTrack): string[] {
@@ -269,24 +197,8 @@ function createUnlimitedQuota(): StatsTrack {
   return record;
 }
 
-async function readRecord(client: ZooKeeper, path: string): Promise<StatsTrack> {
-  const { data } = await client.getData(path);
-  return new StatsTrack(new TextDecoder().decode(data ?? new Uint8Array()));
-}
-
-/** @returns The znodes strictly between the root and `path`, topmost first. */
-function listAncestorPaths(path: string): string[] {
-  const parents: string[] = [];
-  for (let at = path.indexOf("/", 1); at > 0; at = path.indexOf("/", at + 1)) parents.push(path.slice(0, at));
-  return parents;
-}
-
 /** For `--json`. Numbers above 2^53 would lose digits; no quota is that large. */
 function quotaRecordToJson(record: StatsTrack): Record<string, number> {
   const pairs = String(record).matchAll(/(\w+)=(-?\d+)/g);
   return Object.fromEntries([...pairs].map(([, key, value]) => [key, Number(value)]));
-}
-
-function quotaStatsPath(path: string): string {
-  return `${quotaRoot}${path}/${statsName}`;
 }

@@ -37,19 +37,22 @@ export function formatAclEntry({ scheme, id, perms }: AclEntry): string {
   return `${scheme}:${id}:${perms}`;
 }
 
-/**
- * @returns What somebody else set, with the entries that were added and without those that were removed in
- *   `mine`.
- */
+/** @returns What somebody else set, with each permission of each id that was granted or taken in `mine`. */
 export function mergeAcl(
-  before: readonly string[],
-  mine: readonly string[],
-  theirs: readonly string[],
-): string[] {
-  return [
-    ...theirs.filter((entry) => mine.includes(entry) || !before.includes(entry)),
-    ...mine.filter((entry) => !before.includes(entry) && !theirs.includes(entry)),
-  ];
+  before: readonly AclEntry[],
+  mine: readonly AclEntry[],
+  theirs: readonly AclEntry[],
+): AclEntry[] {
+  const ids = new Map([...theirs, ...mine].map((entry) => [`${entry.scheme}:${entry.id}`, entry]));
+  return [...ids.values()].flatMap(({ scheme, id }) => {
+    const [old, own, other] = [before, mine, theirs].map((acl) =>
+      acl.filter((entry) => entry.scheme === scheme && entry.id === id).map(({ perms }) => perms).join("")
+    );
+    const perms = permissions.map(([letter]) => letter)
+      .filter((letter) => (own.includes(letter) === old.includes(letter) ? other : own).includes(letter))
+      .join("");
+    return perms === "" ? [] : { scheme, id, perms };
+  });
 }
 
 /** @returns The names of the granted permissions, or "everything" or "nothing". */

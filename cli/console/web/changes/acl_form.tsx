@@ -2,19 +2,14 @@
 import { useEffect, useState } from "preact/hooks";
 import { DiffText } from "../diff_text.tsx";
 import { type AclEntry, formatAclEntry, mergeAcl, permissions, readAclText, schemes } from "./acl_entries.ts";
-import type { FormProps } from "./change.ts";
+import type { FormProps, Present } from "./change.ts";
 import { forgetDrafts, getDraft, hasUnsavedInput, storeDraft, useDraft } from "./drafts.ts";
 import { Steps } from "./steps.tsx";
 
-interface Base {
-  readonly acl: readonly string[];
-  readonly version: number;
-}
-
-export function AclForm({ change: { path, before, version }, now, onDone, onRefused }: FormProps<"setAcl">) {
+export function AclForm({ change: { path }, now, ...events }: FormProps<"setAcl">) {
   const form = `setAcl ${path}`;
-  /** The ACL and version that the edit started from. */
-  const [base, setBase] = useState(getDraft<Base>(form, "base") ?? { acl: before, version });
+  /** The state that the edit started from. The form is opened only on a znode that exists. */
+  const [base, setBase] = useState(getDraft<Present>(form, "base") ?? now!);
   const [entries, setDraft] = useDraft<readonly AclEntry[]>(form, "entries", base.acl.map(readAclText));
   const [note, setNote] = useState("");
   const setEntries = (next: readonly AclEntry[]) => {
@@ -22,49 +17,46 @@ export function AclForm({ change: { path, before, version }, now, onDone, onRefu
     storeDraft(form, "base", base);
   };
   useEffect(() => {
-    if (now === null || now.aclVersion === base.version) return;
-    const next = { acl: now.acl, version: now.aclVersion };
-    const merged = mergeAcl(base.acl, entries.map(formatAclEntry), now.acl);
-    const wasTyped = hasUnsavedInput(form);
-    setDraft(merged.map(readAclText));
-    storeDraft(form, "base", next);
-    if (!wasTyped) forgetDrafts(form);
-    setBase(next);
-    setNote("Somebody else changed the ACL meanwhile. Both changes were merged: review the entries.");
-  }, [now?.aclVersion]);
+    if (now === null || (now.czxid === base.czxid && now.aclVersion === base.aclVersion)) return;
+    const theirs = now.acl.map(readAclText);
+    const isMerged = now.czxid === base.czxid && hasUnsavedInput(form);
+    setDraft(isMerged ? mergeAcl(base.acl.map(readAclText), entries, theirs) : theirs);
+    storeDraft(form, "base", now);
+    if (!isMerged) forgetDrafts(form);
+    setBase(now);
+    setNote(
+      now.czxid !== base.czxid
+        ? "Somebody else deleted the znode and created it anew. This is the ACL of the new znode."
+        : "Somebody else changed the ACL meanwhile." +
+          (isMerged ? " Both changes were merged: review the entries." : ""),
+    );
+  }, [now?.czxid, now?.aclVersion]);
   const acl = entries.map(formatAclEntry);
   const isReady = acl.length > 0 && entries.every(({ scheme, id }) => id !== "" || scheme === "auth") &&
     acl.join() !== base.acl.join();
   const edit = (at: number, change: Partial<AclEntry>) =>
     setEntries(entries.map((entry, i) => i === at ? { ...entry, ...change } : entry));
-  const losesAdmin = !entries.some(({ perms }) => perms.includes("a"));
   return (
     <Steps
-      key={base.version}
+      key={`${base.czxid} ${base.aclVersion}`}
       form={form}
       title="Change the ACL"
       notice={note !== "" && <p class="notice" role="alert">{note}</p>}
       ready={isReady
         ? {
-          request: { op: "setAcl", path, acl, version: base.version },
+          request: { op: "setAcl", path, acl, czxid: base.czxid, version: base.aclVersion },
           verb: "Set the ACL",
-          isDangerous: losesAdmin,
+          isDangerous: !entries.some(({ perms }) => perms.includes("a")),
           then: null,
         }
         : null}
-      review={
+      review={() => (
         <>
           <p>Set this ACL, if nobody else has changed it meanwhile. Znodes below keep their own.</p>
           <DiffText texts={[base.acl.join("\n"), acl.join("\n")]} />
-          {losesAdmin && (
-            <p>
-              <b>Nobody could change the ACL afterwards</b>, except the super user.
-            </p>
-          )}
         </>
-      }
-      onDone={onDone}
-      onRefused={onRefused}
+      )}
+      {...events}
     >
       <ul class="plain acl">
         {entries.map(({ scheme, id, perms }, at) => (

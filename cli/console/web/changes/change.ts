@@ -1,17 +1,12 @@
 /** Types for an edit that the user has begun, and for the write request that it produces. */
-import type { WriteRequest } from "../../messages.ts";
+import type { Preview, WriteRequest, Written } from "../../messages.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
 export type Change =
-  | { readonly op: "set"; readonly path: string; readonly before: Bytes; readonly version: number }
+  | { readonly op: "set"; readonly path: string }
+  | { readonly op: "setAcl"; readonly path: string }
   | { readonly op: "create"; readonly parent: string }
-  | {
-    readonly op: "setAcl";
-    readonly path: string;
-    readonly before: readonly string[];
-    readonly version: number;
-  }
   | { readonly op: "copy" | "move"; readonly path: string }
   /** Deletes these znodes and their subtrees. */
   | { readonly op: "deleteAll"; readonly paths: readonly string[] }
@@ -26,6 +21,7 @@ export type Change =
 
 /** The znode's current state. It may have changed since the form was opened. */
 export interface Present {
+  readonly czxid: string;
   readonly data: Bytes;
   readonly version: number;
   readonly acl: readonly string[];
@@ -37,8 +33,7 @@ export interface FormProps<Op extends Change["op"]> {
   /** The znode's current state; null if it does not exist, or if the change affects several znodes. */
   readonly now: Present | null;
   readonly onDone: () => void;
-  /** Called when these znodes and their subtrees have been deleted. */
-  readonly onDeleted: (paths: readonly string[]) => void;
+  readonly onWritten: (written: Written) => void;
   /** Called when the servers refuse the change: the form's data may be stale. */
   readonly onRefused: () => void;
 }
@@ -46,11 +41,10 @@ export interface FormProps<Op extends Change["op"]> {
 export interface ReadyChange {
   readonly request: WriteRequest;
   /** Label of the button. */
-  readonly verb: string;
+  readonly verb: string | ((preview: Preview) => string);
   readonly isDangerous?: boolean;
   /** The znode to show afterwards; null keeps the current selection. */
   readonly then: string | null;
-  readonly onWritten?: () => void;
 }
 
 export function joinPath(parent: string, name: string): string {

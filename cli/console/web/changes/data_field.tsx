@@ -2,9 +2,10 @@
  * A field for data: text, a counter, or bytes in hexadecimal. Data that is packed with gzip is edited
  * unpacked.
  */
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { decodeUtf8, isReadable } from "../data_view.ts";
 import { pack, unpack } from "../gzip.ts";
+import { indentJson } from "../indent_json.ts";
 import { useDraft } from "./drafts.ts";
 import { formatCounter, formatHex, parseCounter, parseHex } from "./hex_text.ts";
 import { keepLineEnds, toLineFeeds } from "./line_ends.ts";
@@ -64,6 +65,7 @@ export function DataField({ form: owner, before, onChange }: {
       onChange(null);
     }
   };
+  const formatted = useMemo(() => draft?.form === "text" ? indentJson(draft.text) : null, [draft]);
   if (draft === null) return null;
   const change = (form: Form) => {
     try {
@@ -86,7 +88,6 @@ export function DataField({ form: owner, before, onChange }: {
     }
   };
   const forms: readonly Form[] = draft.counterBytes > 0 ? ["number", "hex"] : ["text", "hex"];
-  const formatted = draft.form === "text" ? indentJson(draft.text) : null;
   const shown = toLineFeeds(draft.text);
   const edit = (text: string) =>
     take({ ...draft, text: keepLineEnds(draft.text, text, (start ?? draft).text) });
@@ -149,16 +150,6 @@ function encodeDraft({ form, text, counterBytes }: Draft): Uint8Array<ArrayBuffe
       return parseCounter(text, counterBytes);
     case "hex":
       return parseHex(text);
-  }
-}
-
-/** @returns Indented JSON; null if the text is not JSON, or has numbers that would change. */
-function indentJson(text: string): string | null {
-  if (!/^\s*[[{]/.test(text) || /(?<![\w."])-?\d{16,}(?![\w"])/.test(text)) return null;
-  try {
-    return JSON.stringify(JSON.parse(text), null, 2);
-  } catch {
-    return null;
   }
 }
 

@@ -1,9 +1,9 @@
 /** Forms to create a znode, change its data, or restore an old version. */
 import { useEffect, useState } from "preact/hooks";
-import { buildDataViews, encodeBase64 } from "../data_view.ts";
+import { encodeBase64, formatForDiff } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
 import { Path } from "../path.tsx";
-import { type FormProps, joinPath } from "./change.ts";
+import { type FormProps, joinPath, type Present } from "./change.ts";
 import { dataDraft, DataField, type Draft } from "./data_field.tsx";
 import { forgetDrafts, getDraft, hasUnsavedInput, storeDraft, useDraft } from "./drafts.ts";
 import { mergeDraft } from "./merge_draft.ts";
@@ -13,28 +13,23 @@ import { formatBytes, formatCount } from "../../../lib/kit/text/quantities.ts";
 type Bytes = Uint8Array<ArrayBuffer>;
 const nothing: Bytes = new Uint8Array();
 
-interface Version {
-  readonly data: Bytes;
-  readonly version: number;
-}
-
-export function EditForm({ change: { path, before, version }, now, onDone, onRefused }: FormProps<"set">) {
+export function EditForm({ change: { path }, now, ...events }: FormProps<"set">) {
   const form = `set ${path}`;
-  /** The data and version that the edit started from. */
-  const [base, setBase] = useState(getDraft<Version>(form, "base") ?? { data: before, version });
+  /** The state that the edit started from. The form is opened only on a znode that exists. */
+  const [base, setBase] = useState(getDraft<Present>(form, "base") ?? now!);
   const [data, setData] = useState<Bytes | null>(base.data);
   const [note, setNote] = useState("");
-  const isNew = now !== null && (now.version !== base.version || !isSame(now.data, base.data));
+  const isNew = now !== null && (now.czxid !== base.czxid || now.version !== base.version);
   // If the new version equals the typed data, this user has just saved it, so it is not somebody else's
   // change.
   const isForeign = isNew && hasUnsavedInput(form) && (data === null || !isSame(now.data, data));
-  const startFrom = (next: Version, text: string) => {
+  const startFrom = (next: Present, text: string) => {
     if (hasUnsavedInput(form)) storeDraft(form, "base", next);
     setBase(next);
     setData(next.data);
     setNote(text);
   };
-  const merge = async (next: Version) => {
+  const merge = async (next: Present) => {
     const draft = getDraft<Draft>(form, dataDraft);
     const merged = draft === undefined ? null : await mergeDraft(draft, base.data, next.data);
     if (merged !== null) storeDraft(form, dataDraft, merged.draft);
@@ -47,15 +42,18 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
   return (
     <Steps
       // A merge resets the form to its first step, so that the user sees the merged text.
-      key={base.version}
+      key={`${base.czxid} ${base.version}`}
       form={form}
       title="Edit the data"
       notice={isForeign
         ? (
           <div class="notice" role="alert">
             <p>
-              <b>Somebody else wrote version {now.version}</b> while you were editing version{" "}
-              {base.version}. They changed:
+              <b>
+                Somebody else{" "}
+                {now.czxid === base.czxid ? `wrote version ${now.version}` : "created the znode anew"}
+              </b>{" "}
+              while you were editing version {base.version}. They changed:
             </p>
             <DataDiff before={base.data} after={now.data} />
             <p class="actions">
@@ -77,19 +75,18 @@ export function EditForm({ change: { path, before, version }, now, onDone, onRef
         : note !== "" && <p class="notice" role="status">{note}</p>}
       ready={isChanged && !isForeign && now !== null
         ? {
-          request: { op: "set", path, data: encodeBase64(data), version: base.version },
+          request: { op: "set", path, data: encodeBase64(data), czxid: base.czxid, version: base.version },
           verb: "Write",
           then: null,
         }
         : null}
-      review={
+      review={() => (
         <>
           <p>Write version {base.version + 1}, if nobody else has written since version {base.version}:</p>
           <DataDiff before={base.data} after={data ?? nothing} />
         </>
-      }
-      onDone={onDone}
-      onRefused={onRefused}
+      )}
+      {...events}
     >
       <DataField
         form={form}
@@ -118,7 +115,7 @@ function isSame(one: Bytes, other: Bytes): boolean {
   return encodeBase64(one) === encodeBase64(other);
 }
 
-export function CreateForm({ change: { parent }, onDone, onRefused }: FormProps<"create">) {
+export function CreateForm({ change: { parent }, ...events }: FormProps<"create">) {
   const form = `create ${parent}`;
   const [name, setName] = useDraft(form, "name", "");
   const [data, setData] = useState<Bytes | null>(nothing);
@@ -135,7 +132,7 @@ export function CreateForm({ change: { parent }, onDone, onRefused }: FormProps<
       ready={isReady
         ? { request: { op: "create", path, data: encodeBase64(data) }, verb: "Create", then: path }
         : null}
-      review={
+      review={() => (
         <>
           <p>
             Create <Path path={path} />, persistent and open to everybody, with{" "}
@@ -143,9 +140,8 @@ export function CreateForm({ change: { parent }, onDone, onRefused }: FormProps<
           </p>
           <DataDiff before={nothing} after={data ?? nothing} />
         </>
-      }
-      onDone={onDone}
-      onRefused={onRefused}
+      )}
+      {...events}
     >
       <label class="field">
         Name
@@ -161,23 +157,24 @@ export function CreateForm({ change: { parent }, onDone, onRefused }: FormProps<
   );
 }
 
-export function PutBackForm({ change: { path, data }, now, onDone, onRefused }: FormProps<"putBack">) {
+export function PutBackForm({ change: { path, data }, now, ...events }: FormProps<"putBack">) {
   return (
     <Steps
       title="Restore an old version"
       ready={now === null ? null : {
-        request: { op: "set", path, data: encodeBase64(data), version: now.version },
+        request: { op: "set", path, data: encodeBase64(data), czxid: now.czxid, version: now.version },
         verb: "Write",
         then: null,
       }}
-      review={now === null ? <p>Somebody else deleted the znode.</p> : (
-        <>
-          <p>Write version {now.version + 1}, if nobody else has written since version {now.version}:</p>
-          <DataDiff before={now.data} after={data} />
-        </>
-      )}
-      onDone={onDone}
-      onRefused={onRefused}
+      notice={now === null && <p>Somebody else deleted the znode.</p>}
+      review={() =>
+        now !== null && (
+          <>
+            <p>Write version {now.version + 1}, if nobody else has written since version {now.version}:</p>
+            <DataDiff before={now.data} after={data} />
+          </>
+        )}
+      {...events}
     />
   );
 }
@@ -185,12 +182,6 @@ export function PutBackForm({ change: { path, data }, now, onDone, onRefused }: 
 /** Shows the difference between two versions of the data, in their most readable form. */
 function DataDiff({ before, after }: { readonly before: Bytes; readonly after: Bytes }) {
   const [texts, setTexts] = useState<readonly [string, string] | null>(null);
-  useEffect(() => {
-    void Promise.all([buildDataViews(before), buildDataViews(after)]).then(([old, now]) => {
-      const form = now.views.find((view) => old.views.some((each) => each.form === view.form))?.form ?? "hex";
-      const textIn = ({ views }: typeof old) => views.find((each) => each.form === form)?.text ?? "";
-      setTexts([before.length === 0 ? "" : textIn(old), after.length === 0 ? "" : textIn(now)]);
-    });
-  }, [before, after]);
+  useEffect(() => void formatForDiff(before, after).then(setTexts), [before, after]);
   return texts === null ? null : <DiffText texts={texts} />;
 }

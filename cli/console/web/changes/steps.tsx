@@ -1,33 +1,59 @@
-/** A two-step form: first enter a change, then review its exact effect. Only the second step writes. */
+/** A two-step form: first enter a change, then review its dry run. Only the second step writes. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Preview, Written } from "../../messages.ts";
 import { post } from "../api.ts";
 import { goTo } from "../place.ts";
 import { Waiting } from "../waiting.tsx";
-import type { ReadyChange } from "./change.ts";
+import type { Change, FormProps, ReadyChange } from "./change.ts";
 import { forgetDrafts, hasUnsavedInput } from "./drafts.ts";
 
-export function Steps({ form: owner = "", title, notice, ready, review, children, onDone, onRefused }: {
-  /** The key under which the form's drafts are stored; absent if the form has no input fields. */
-  readonly form?: string;
-  readonly title: ComponentChildren;
-  /** A notice that is shown in both steps. */
-  readonly notice?: ComponentChildren;
-  /** The change to submit; null while the form is incomplete. */
-  readonly ready: ReadyChange | null;
-  /** Content of the second step: what the change will do. */
-  readonly review: ComponentChildren;
-  /** Fields of the first step; none if there is nothing to choose. */
-  readonly children?: ComponentChildren;
-  readonly onDone: () => void;
-  readonly onRefused: () => void;
-}) {
+export function Steps(
+  { form: owner = "", title, notice, ready, review, children, onDone, onWritten, onRefused }:
+    & Omit<FormProps<Change["op"]>, "change" | "now">
+    & {
+      /** The key under which the form's drafts are stored; absent if the form has no input fields. */
+      readonly form?: string;
+      readonly title: ComponentChildren;
+      /** A notice that is shown in both steps. */
+      readonly notice?: ComponentChildren;
+      /** The change to submit; null while the form is incomplete. */
+      readonly ready: ReadyChange | null;
+      /** Content of the second step: what the change will do. */
+      readonly review: (preview: Preview) => ComponentChildren;
+      /** Fields of the first step; none if there is nothing to choose. */
+      readonly children?: ComponentChildren;
+    },
+) {
   const hasFields = children !== undefined;
   const [isReview, setIsReview] = useState(!hasFields);
   /** True while the write is in flight. It cannot be called back, so the form offers no way to cancel. */
   const [isBusy, setIsBusy] = useState(false);
   const [isLeaving, setIsLeaving] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
+  const [refusals, setRefusals] = useState(0);
+  const [answer, setAnswer] = useState<
+    { readonly asked: string; readonly preview?: Preview; readonly refusal?: string } | null
+  >(null);
+  // A new version of the data needs no new dry run: the form shows that itself.
+  const asked = isReview && ready !== null
+    ? JSON.stringify({ ...ready.request, version: 0, refusals })
+    : null;
+  const { preview, refusal } = answer?.asked === asked ? answer : { preview: undefined, refusal: undefined };
+  useEffect(() => {
+    if (asked === null) return setAnswer(null);
+    const own = new AbortController();
+    post<Preview>("preview", ready?.request, own.signal).then(
+      (preview) => setAnswer({ asked, preview }),
+      (error: Error) => {
+        if (own.signal.aborted) return;
+        setAnswer({ asked, refusal: error.message });
+        onRefused();
+      },
+    );
+    return () => own.abort();
+  }, [asked]);
+  const isReady = ready !== null && (!isReview || (preview?.znodes ?? 0) > 0);
   const form = useRef<HTMLFormElement>(null);
   // Remember the focused element before a field takes the focus.
   const [focusBefore] = useState(document.activeElement as HTMLElement | null);
@@ -36,7 +62,7 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
     const wanted = isReview || isLeaving ? "button.main:enabled" : "input, textarea";
     (form.current?.querySelector<HTMLElement>(wanted) ?? form.current)?.focus();
     form.current?.scrollIntoView({ block: "nearest" });
-  }, [isReview, isLeaving, isReview && ready !== null]);
+  }, [isReview, isLeaving, isReview && answer !== null]);
 
   const close = () => {
     forgetDrafts(owner);
@@ -45,18 +71,19 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
   const cancel = () => hasUnsavedInput(owner) ? setIsLeaving(true) : close();
   const next = async (event: SubmitEvent) => {
     event.preventDefault();
-    if (ready === null || isBusy || isLeaving) return;
+    if (!isReady || isBusy || isLeaving) return;
+    setProblem(null);
     if (!isReview) return setIsReview(true);
     setIsBusy(true);
-    setProblem(null);
     try {
-      await post("write", ready.request);
+      const written = await post<Written>("write", { ...ready.request, seen: preview?.seen });
       close();
-      ready.onWritten?.();
+      onWritten(written);
       if (ready.then !== null) goTo(ready.then);
     } catch (error) {
       setProblem((error as Error).message);
       setIsBusy(false);
+      setRefusals(refusals + 1);
       onRefused();
     }
   };
@@ -83,8 +110,15 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
       {notice}
       {/* Not removed during the review: the fields keep what was typed. */}
       {hasFields && <div class="fields" hidden={isReview}>{children}</div>}
-      {isReview && <div class="review">{review}</div>}
-      {problem !== null && <p class="problem" role="alert">{problem}</p>}
+      {preview !== undefined && (
+        <div class="review">
+          {review(preview)}
+          {preview.warnings?.map((warning) => <p key={warning} class="notice">{warning}.</p>)}
+        </div>
+      )}
+      {[...new Set([problem ?? [], refusal ?? []].flat())].map((text) => (
+        <p key={text} class="problem" role="alert">{text}</p>
+      ))}
       {isLeaving
         ? (
           <p class="actions" role="alert">
@@ -95,8 +129,14 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
         )
         : (
           <p class="actions">
-            <button type="submit" class="main" title="Ctrl+Enter" disabled={ready === null || isBusy}>
-              {isReview ? ready?.verb ?? "…" : "Show what will happen"}
+            <button type="submit" class="main" title="Ctrl+Enter" disabled={!isReady || isBusy}>
+              {!isReview
+                ? "Show what will happen"
+                : preview === undefined
+                ? "…"
+                : typeof ready?.verb === "function"
+                ? ready.verb(preview)
+                : ready?.verb}
             </button>
             {isReview && hasFields && (
               <button
@@ -110,7 +150,7 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
             <button type="button" title="Esc" disabled={isBusy} onClick={cancel}>Cancel</button>
           </p>
         )}
-      {isBusy && <Waiting />}
+      {(isBusy || (asked !== null && answer?.asked !== asked)) && <Waiting />}
     </form>
   );
 }

@@ -1,44 +1,54 @@
 import { useState } from "preact/hooks";
-import type { UndeletePlan } from "../../messages.ts";
-import { get, post } from "../api.ts";
+import type { Preview, Written } from "../../messages.ts";
+import { post } from "../api.ts";
 import { Path } from "../path.tsx";
 import { goTo } from "../place.ts";
 import { formatInteger } from "../text.ts";
 
-/** Offers to restore the znodes that were just deleted. */
-export function Undo({ paths, onDone }: { readonly paths: readonly string[]; readonly onDone: () => void }) {
+/** Says what the last write could not do, or offers to restore the znodes that it deleted. */
+export function Undo(
+  { written: { deletion, losses = [] }, onDone }: { readonly written: Written; readonly onDone: () => void },
+) {
   const [isBusy, setIsBusy] = useState(false);
-  const [problem, setProblem] = useState<string | null>(null);
-  // Keep only the topmost paths: restoring a znode also restores its descendants.
-  const outer = paths.filter((path) => !paths.some((other) => path.startsWith(`${other}/`)));
+  const [problems, setProblems] = useState(losses);
+  /** The subtrees that can still be put back. */
+  const [paths, setPaths] = useState(deletion?.paths ?? []);
   const putBack = async () => {
     setIsBusy(true);
-    setProblem(null);
-    try {
-      for (const path of outer) {
-        const { znodes } = await get<UndeletePlan>("undelete", { path });
-        if (znodes > 0) await post("write", { op: "undelete", path, znodes });
+    const found = [...deletion?.warnings ?? []];
+    const failed: string[] = [];
+    for (const path of paths) {
+      try {
+        const request = { op: "undelete", path, at: deletion?.at };
+        const { seen, warnings = [] } = await post<Preview>("preview", request);
+        const { losses = [] } = await post<Written>("write", { ...request, seen });
+        found.push(...warnings, ...losses);
+      } catch (error) {
+        found.push((error as Error).message.replace(/\.$/, ""));
+        failed.push(path);
       }
-      onDone();
-      goTo(outer[0]);
-    } catch (error) {
-      setProblem((error as Error).message);
-      setIsBusy(false);
     }
+    if (failed.length < paths.length) goTo(paths.find((path) => !failed.includes(path))!);
+    if (found.length === 0) return onDone();
+    setProblems(found);
+    setPaths(failed);
+    setIsBusy(false);
   };
   return (
     <p class="undo" role="status">
       <span>
-        {problem ?? (
+        {problems.length > 0 ? `${problems.join(". ")}.` : (
           <>
-            Deleted <Path path={outer[0]} />
-            {outer.length > 1 && ` and ${formatInteger(outer.length - 1)} more`}
+            Deleted <Path path={paths[0]} />
+            {paths.length > 1 && ` and ${formatInteger(paths.length - 1)} more`}
           </>
         )}
       </span>
-      <button type="button" class="main" disabled={isBusy} onClick={putBack}>
-        {isBusy ? "Putting back …" : "Put back"}
-      </button>
+      {paths.length > 0 && (
+        <button type="button" class="main" disabled={isBusy} onClick={putBack}>
+          {isBusy ? "Putting back …" : "Put back"}
+        </button>
+      )}
       <button type="button" aria-label="Close" onClick={onDone}>×</button>
     </p>
   );

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { connect, Perms, type ZooKeeper } from "../../../../mod.ts";
 import { mayLogIn } from "../../../../cli/console/logins.ts";
 import type { DeletedReply, HistoryEntry, RowsReply } from "../../../../cli/console/messages.ts";
+import { hex } from "../../../../cli/lib/kit/text/hex.ts";
 import { computeDigestId } from "../../../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../../../src/io/system_hasher.ts";
 import type { RunningProcess } from "../../../kit/process.ts";
@@ -70,6 +71,23 @@ class Console {
     const response = await fetch(`${this.url}/api/${path}`, init);
     return { status: response.status, body: await response.json() as Record<string, unknown> };
   }
+
+  /** Writes what a preview has just shown. */
+  async confirm(change: object) {
+    return await this.post("write", { ...change, seen: (await this.post("preview", change)).body.seen });
+  }
+}
+
+async function previewUndelete(url: string, path: string, login = {}): Promise<Record<string, unknown>> {
+  const [, token] = /name="zoon-token" content="([^"]+)"/.exec(
+    await (await fetch(url, { headers: login })).text(),
+  )!;
+  const init = {
+    method: "POST",
+    headers: { ...login, origin: url, "x-zoon-token": token },
+    body: JSON.stringify({ op: "undelete", path }),
+  };
+  return await (await fetch(`${url}/api/preview`, init)).json() as Record<string, unknown>;
 }
 
 /** Reads what the console wrote. Its session may be on a server that is ahead of this one's. */
@@ -135,13 +153,14 @@ describe("over HTTP", () => {
       op: "set",
       path: "/edit",
       data: base64("two"),
+      czxid: hex(stat.czxid),
       version: stat.version,
     });
     expect(late.status).toBe(409);
     expect(late.body.problem).toContain("Nothing was written");
-    expect((await page.post("write", { op: "delete", path: "/edit", version: 0 })).status).toBe(409);
+    expect((await page.confirm({ op: "deleteAll", paths: ["/edit"], version: 0 })).status).toBe(409);
     expect((await latest("/edit")).text).toBe("by somebody else");
-    expect((await page.post("write", { op: "delete", path: "/edit", version: 1 })).status).toBe(200);
+    expect((await page.confirm({ op: "deleteAll", paths: ["/edit"], version: 1 })).status).toBe(200);
     expect(await isThere("/edit")).toBe(false);
     await page.run.stop();
   });
@@ -150,18 +169,19 @@ describe("over HTTP", () => {
     const page = await Console.start("--write");
     await zk.create("/team");
     await zk.create("/team/one", "1");
-    expect((await page.post("write", { op: "copy", path: "/team", to: "/group" })).status).toBe(200);
+    expect((await page.confirm({ op: "copy", path: "/team", to: "/group" })).status).toBe(200);
     expect((await latest("/group/one")).text).toBe("1");
-    expect((await page.post("write", { op: "move", path: "/group", to: "/team/group" })).status).toBe(200);
+    expect((await page.confirm({ op: "move", path: "/group", to: "/team/group" })).status).toBe(200);
     expect(await isThere("/group")).toBe(false);
     const within = await page.post("write", { op: "move", path: "/team", to: "/team/self" });
-    expect(within.body.problem).toContain("is inside /team");
+    expect(within.body.problem).toContain("which is inside it");
     const paths = ["/team/one", "/team/group", "/team/group/one"];
-    expect((await page.post("size", { paths })).body).toEqual({ znodes: 3 });
+    const { znodes, seen } = (await page.post("preview", { op: "deleteAll", paths })).body;
+    expect(znodes).toBe(3);
     await zk.create("/team/group/two");
-    const late = await page.post("write", { op: "deleteAll", paths, znodes: 3 });
-    expect(late.body.problem).toContain("Nothing was deleted");
-    expect((await page.post("write", { op: "deleteAll", paths, znodes: 4 })).status).toBe(200);
+    const late = await page.post("write", { op: "deleteAll", paths, seen });
+    expect(late.body.problem).toContain("Nothing was written");
+    expect((await page.confirm({ op: "deleteAll", paths })).status).toBe(200);
     await zk.sync("/team");
     expect((await zk.getChildren("/team")).children).toEqual([]);
     await zk.delete("/team");
@@ -189,11 +209,12 @@ describe("over HTTP", () => {
     expect((await page.get("watchers?path=/mine")).body.watchers).toMatchObject([{
       parts: ["data", "children"],
     }]);
-    const lockout = { op: "setAcl", path: "/mine", acl: ["digest:bob:secret:cdrwa"], version: 0 };
+    const setAcl = { op: "setAcl", path: "/mine", czxid: hex((await latest("/mine")).stat.czxid) };
+    const lockout = { ...setAcl, acl: ["digest:bob:secret:cdrwa"], version: 0 };
     expect(JSON.stringify((await page.post("write", lockout)).body)).toContain("lets nobody in");
     const acl = ["world:anyone:r", "ip:127.0.0.1:cdrwa"];
-    expect((await page.post("write", { op: "setAcl", path: "/mine", acl, version: 1 })).status).toBe(409);
-    expect((await page.post("write", { op: "setAcl", path: "/mine", acl, version: 0 })).status).toBe(200);
+    expect((await page.post("write", { ...setAcl, acl, version: 1 })).status).toBe(409);
+    expect((await page.post("write", { ...setAcl, acl, version: 0 })).status).toBe(200);
     await zk.sync("/mine");
     expect((await zk.getAcl("/mine")).acl).toEqual([
       { scheme: "world", id: "anyone", perms: Perms.read },
@@ -274,29 +295,32 @@ describe("over HTTP", () => {
     await zk.create("/shop/config/port", "80");
     await zk.create("/shop/config/up", "", { mode: "ephemeral" });
     for (const path of ["/shop/config/up", "/shop/config/port", "/shop/config"]) await zk.delete(path);
-    const late = await page.get("undelete?path=/shop/config/port");
+    const late = await page.post("preview", { op: "undelete", path: "/shop/config/port" });
     expect(late.body.problem).toContain("its parent /shop/config does not exist");
-    expect((await page.get("undelete?path=/shop/never")).body.problem).toContain(
+    expect((await page.post("preview", { op: "undelete", path: "/shop/never" })).body.problem).toContain(
       "no deletion of /shop/never",
     );
-    expect((await page.get("undelete?path=/shop/config")).body).toEqual({
+    expect((await page.post("preview", { op: "undelete", path: "/shop/config" })).body).toMatchObject({
       znodes: 2,
-      kept: 0,
+      warnings: [],
       paths: ["/shop/config", "/shop/config/port"],
     });
     const undelete = { op: "undelete", path: "/shop/config" };
-    expect((await page.post("write", { ...undelete, znodes: 1 })).body.problem).toContain(
+    expect((await page.post("write", { ...undelete, seen: "other" })).body.problem).toContain(
       "Nothing was written",
     );
     expect(await isThere("/shop/config")).toBe(false);
-    expect((await page.post("write", { ...undelete, znodes: 2 })).status).toBe(200);
+    expect((await page.confirm(undelete)).status).toBe(200);
     expect((await latest("/shop/config/port")).text).toBe("80");
     expect((await zk.getAcl("/shop/config")).acl).toEqual(acl);
-    expect((await page.get("undelete?path=/shop/config")).body).toMatchObject({ znodes: 0, kept: 2 });
+    expect((await page.post("preview", { op: "undelete", path: "/shop/config" })).body).toMatchObject({
+      znodes: 0,
+      warnings: [expect.stringContaining("exist again")],
+    });
     for (const path of ["/shop/config/port", "/shop/config", "/shop"]) await zk.delete(path);
     await page.run.stop();
     const reader = await Console.start();
-    expect((await reader.get("undelete?path=/shop/config")).status).toBe(403);
+    expect((await reader.post("preview", { op: "undelete", path: "/shop/config" })).status).toBe(403);
     await reader.run.stop();
   });
 
@@ -359,7 +383,7 @@ describe("over HTTP", () => {
       ((await ask(login, `deleted?path=${path}`)).znodes as DeletedReply["znodes"]).map((each) => each.path);
     expect(await names("eve:secret", "/vault")).toEqual([]);
     expect(await names("eve:secret", "/")).not.toContain("/vault/of-ann");
-    expect((await ask("eve:secret", "undelete?path=/vault/of-ann")).problem).toStartWith(
+    expect((await previewUndelete(url, "/vault/of-ann", loginOf("eve:secret"))).problem).toStartWith(
       "You lack permission to read",
     );
     await eve.delete("/vault");
@@ -407,7 +431,7 @@ describe("over HTTP", () => {
     await own.create("/gone");
     await own.delete("/gone");
     await own.close();
-    expect(await (await fetch(`${url}/api/undelete?path=/gone`)).json()).toMatchObject({ paths: ["/gone"] });
+    expect(await previewUndelete(url!, "/gone")).toMatchObject({ paths: ["/gone"] });
     expect(await server.stop("SIGTERM")).toMatchObject({ code: 0 });
   });
 

@@ -53,9 +53,18 @@ test("an entry of an ACL may have colons in its id", () => {
   ]);
 });
 
-test("an ACL that two people changed has the changes of both", () => {
-  expect(mergeAcl(["all", "old"], ["all", "bob"], ["all", "old", "ann"])).toEqual(["all", "ann", "bob"]);
-  expect(mergeAcl(["all"], ["all", "bob"], ["bob"])).toEqual(["bob"]);
+test.each([
+  ["all:r old:r", "all:r bob:r", "all:r old:r ann:r", "all:r ann:r bob:r"],
+  ["all:r", "all:r bob:r", "bob:r", "bob:r"],
+  ["bob:drw", "bob:rw", "bob:dr", "bob:r"],
+  ["bob:r", "bob:rw", "bob:cr", "bob:crw"],
+  ["all:r bob:drw", "all:r bob:rw", "all:r", "all:r"],
+  ["all:r bob:drw", "all:r", "all:r bob:r", "all:r"],
+])("the ACL %s, changed to %s and to %s, is merged to %s", (old, own, other, both) => {
+  const [before, mine, theirs, merged] = [old, own, other, both].map((text) =>
+    text.split(" ").map((entry) => readAclText(`sasl:${entry}`))
+  );
+  expect(mergeAcl(before, mine, theirs)).toEqual(merged);
 });
 
 test("a znode below another one is deleted with it, not twice", () => {
@@ -64,10 +73,12 @@ test("a znode below another one is deleted with it, not twice", () => {
 });
 
 test("changes that make no sense are refused", () => {
-  expect(writeRequest.safeParse({ op: "create", path: "/a//b", data: "" }).success).toBe(false);
-  expect(writeRequest.safeParse({ op: "set", path: "/a", data: "%", version: 0 }).success).toBe(false);
-  expect(writeRequest.safeParse({ op: "deleteAll", paths: [], znodes: 1 }).success).toBe(false);
-  expect(writeRequest.safeParse({ op: "move", path: "/a", to: "b" }).success).toBe(false);
+  expect(() => writeRequest.parse({ op: "create", path: "/a//b", data: "" })).toThrow("two slashes in a row");
+  expect(writeRequest.safeParse({ op: "set", path: "/a", data: "%", czxid: "0x1", version: 0 }).success).toBe(
+    false,
+  );
+  expect(writeRequest.safeParse({ op: "deleteAll", paths: [] }).success).toBe(false);
+  expect(() => writeRequest.parse({ op: "move", path: "/a", to: "b" })).toThrow("did you mean /b?");
 });
 
 test("a deleted subtree is listed once", () => {

@@ -1,5 +1,11 @@
 import { describe, expect, test } from "bun:test";
-import { buildDataViews, decodeBase64, encodeBase64 } from "../../../../cli/console/web/data_view.ts";
+import {
+  buildDataViews,
+  decodeBase64,
+  encodeBase64,
+  formatForDiff,
+} from "../../../../cli/console/web/data_view.ts";
+import { indentJson } from "../../../../cli/console/web/indent_json.ts";
 
 const read = (data: string | number[]) =>
   buildDataViews(typeof data === "string" ? new TextEncoder().encode(data) : Uint8Array.from(data));
@@ -16,10 +22,10 @@ describe("data is shown in its most readable form", () => {
     expect((await first('{"timestamp":"1797841035672"}')).text).toContain('"1797841035672"  ← 2026-12-2');
   });
 
-  test("JSON with numbers that a double cannot hold as it is", async () => {
-    expect(await first('{"id":72057594037927937}')).toEqual({
-      form: "text",
-      text: '{"id":72057594037927937}',
+  test("JSON with the stored digits", async () => {
+    expect(await first('{"id":72057594037927937,"far":1e400,"price":19.90}')).toEqual({
+      form: "json",
+      text: '{\n  "id": 72057594037927937,\n  "far": 1e400,\n  "price": 19.90\n}',
     });
   });
 
@@ -44,6 +50,52 @@ describe("data is shown in its most readable form", () => {
     const bomb = await buildDataViews(Bun.gzipSync(new Uint8Array(50_000_000).fill(0x61)));
     expect(bomb).toMatchObject({ packing: "gzip", bytes: 1024 * 1024, isCut: true });
     expect((await read([0x1f, 0x8b, 1, 2])).packing).toBe(null);
+  });
+});
+
+describe("indenting JSON", () => {
+  test("changes only blanks", () => {
+    const text = String
+      .raw`{"t":30.0,"s":{"10":"a","2":"\u00e9\/"},"r":0.12345678901234567890,"t":-0,"e":1E+2}`;
+    expect(indentJson(text)!.replace(/\s/g, "")).toBe(text);
+  });
+
+  test("lays out as JSON.stringify does, also a megabyte", () => {
+    const item = { a: [], b: {}, c: [[1], { d: null }], "e,:": ' {"[\\ ', f: true };
+    const value = Array.from({ length: 15_000 }, () => item);
+    for (const blank of [0, "\t"]) {
+      expect(indentJson(JSON.stringify(value, null, blank)) === JSON.stringify(value, null, 2)).toBe(true);
+    }
+  });
+
+  test.each(["1", "{a:1}", "[1,]", "[1] // c", `${"[".repeat(5000)}${"]".repeat(5000)}`])(
+    "leaves alone text %#",
+    (text) => {
+      expect(indentJson(text)).toBe(null);
+    },
+  );
+});
+
+describe("a diff", () => {
+  const bytes = (text: string) => new TextEncoder().encode(text);
+
+  test.each([
+    [bytes("[1.10]"), bytes("[1.1]")],
+    [bytes("[1]"), bytes("[ 1 ]")],
+    [bytes("a\r\nb"), bytes("a\nb")],
+    [bytes("\u200b"), bytes("\\u200b")],
+    [Uint8Array.of(0, 0, 0, 1), Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1)],
+    [bytes("a"), Bun.gzipSync("a")],
+    [bytes(""), Bun.gzipSync("")],
+    [Bun.gzipSync("a".repeat(2_000_000)), Bun.gzipSync(`${"a".repeat(2_000_000)}b`)],
+  ])("shows a difference whenever the bytes differ (%#)", async (before, after) => {
+    const [old, now] = await formatForDiff(before, after);
+    expect(old).not.toBe(now);
+  });
+
+  test("of binary data counts the bytes that it does not show", async () => {
+    const [, now] = await formatForDiff(new Uint8Array(20_000), new Uint8Array(20_000).fill(1));
+    expect(now).toEndWith(`\n… ${20_000 - 16 * 1024} more bytes differ`);
   });
 });
 

@@ -31,7 +31,7 @@ slowTest("services are found by their instances, leaders by their names", async 
   expect(recipes.map(({ path, kind, members }) => [path, kind, ...members.map(({ label }) => label)]))
     .toEqual([
       ["/locks", "election", "host-1"],
-      ["/services/api", "service", "10.0.0.4:8080, 8443 (TLS)", "10.0.0.4:8080, not enabled"],
+      ["/services/api", "service", "10.0.0.4:8080, 8443 (TLS)", "10.0.0.4:8080"],
     ]);
 });
 

@@ -48,7 +48,8 @@ test("a server without whoAmI gives no further rights, and a closed session is a
   const error = await failure(readPastRights(client, {}));
   await using other = await new MemoryServer().connect();
   spyOn(other, "whoAmI").mockRejectedValue(error);
-  expect(Object.values(acls).map(await readPastRights(other, {}))).toEqual([true, false]);
+  const mayRead = await readPastRights(other, {});
+  expect(Object.values(acls).map((acl) => mayRead(acl))).toEqual([true, false]);
 });
 
 /**
@@ -119,11 +120,11 @@ test("a subtree is put back only for a user who could read all of it", async () 
   await using server = await serveLog("");
   using read = spyOn(deletedSubtree, "readDeletedSubtree");
   read.mockResolvedValue([{ acl: acls.open }, { acl: acls.closed }] as never);
-  const plan = planUndelete(server.client, server.place, "/gone", new AbortController().signal);
+  const plan = planUndelete(server.client, server.place, { path: "/gone" }, new AbortController().signal);
   expect((await failure(plan)).message).toStartWith("You lack permission");
   read.mockResolvedValue([{ relativePath: "", data: null, acl: acls.open }] as never);
-  expect(await planUndelete(server.client, server.place, "/gone", new AbortController().signal))
-    .toMatchObject({ znodes: 1 });
+  expect(await planUndelete(server.client, server.place, { path: "/gone" }, new AbortController().signal))
+    .toMatchObject({ changes: [{ action: "create" }] });
 });
 
 test("a fault is not taken for a lack of rights", async () => {

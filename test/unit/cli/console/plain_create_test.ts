@@ -7,7 +7,8 @@ test("the console sends a plain create, which ZooKeeper 3.4 knows", async () => 
   const opCodes: number[] = [];
   const client = await new MemoryServer().connect({ onRequest: (opCode) => void opCodes.push(opCode) });
   const change = { op: "create", path: "/a", data: btoa("x") } as const;
-  await write(client, change, () => Promise.reject(new Error("no logs")), new AbortController().signal);
-  expect(opCodes).toEqual([OpCode.create]);
+  const unused = () => Promise.reject(new Error("not needed"));
+  await write({ client, signal: new AbortController().signal, findLogs: unused, readRights: unused }, change);
+  expect(opCodes).toEqual([OpCode.sync, OpCode.exists, OpCode.exists, OpCode.create]);
   expect((await client.getData("/a")).text).toBe("x");
 });

@@ -89,7 +89,7 @@ test.each(
   expect([
     await page.ask("/api/write", create),
     await page.ask("/api/server", { action: "kill", node: 1 }),
-    await page.ask("/api/undelete?path=/a"),
+    await page.ask("/api/preview", { op: "undelete", path: "/a" }),
     await page.ask("/api/znode?path=/a"),
   ]).toEqual([...statuses]);
   expect(await page.ask("/api/watchers?path=/ops")).toBe(403);

@@ -268,9 +268,7 @@ describe.each(["cp", "mv"])("%s of a large protected tree", (command) => {
         expect(fault === "one signal" ? [] : list("extra ACL entries"), where).toEqual(
           expect.arrayContaining(left),
         );
-        const advice = /run in zoon shell: (.*?)(?:\. Doing so|\n)|(deleteall \/app) deletes/.exec(err)
-          ?.slice(1)
-          .join("");
+        const advice = /run in zoon shell: (.*?)(?:\. Doing so|\n)/.exec(err)?.[1];
         if (code !== 0 && "/app" in server.read()) {
           const lines = advice!.replaceAll(", then ", "\n").replaceAll('"', "").replaceAll(
             "FILE",

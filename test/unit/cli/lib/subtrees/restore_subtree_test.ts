@@ -8,7 +8,8 @@ import {
   type RestoreOptions,
 } from "../../../../../cli/lib/subtrees/restore_subtree.ts";
 import type { ZnodeContent } from "../../../../../cli/lib/subtrees/subtree.ts";
-import { copySubtree, readSubtree } from "../../../../../cli/lib/subtrees/subtree_copy.ts";
+import { readSubtree } from "../../../../../cli/lib/subtrees/subtree_copy.ts";
+import { applyTransfer, planTransfer } from "../../../../../cli/lib/subtrees/transfer.ts";
 import { openAcl, type ZooKeeper } from "../../../../../mod.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
@@ -267,6 +268,8 @@ test("copies and moves keep the ACLs of other users' parents", async () => {
   const { signal } = new AbortController();
   const nodes = await readSubtree(bob, "/source", signal);
   await using ann = await loginAs("ann:secret");
-  await copySubtree(ann, { from: "/source", to: "/copy", nodes }, { signal });
+  await applyTransfer(ann, await planTransfer(ann, { op: "copy", from: "/source", to: "/copy" }, nodes), {
+    signal,
+  });
   await expectBobs("/copy");
 });

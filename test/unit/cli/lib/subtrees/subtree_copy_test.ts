@@ -29,7 +29,9 @@ test.each([true, false])(
     });
     expect(server.read()).toEqual({ ...source, "/app/a": ["theirs"], ...isAtomic ? {} : moved });
     expect(JSON.parse(out).error.code).toBe("PARTIAL");
-    expect(err).toContain(isAtomic ? "Nothing was written" : "/new is complete, and /app still has the rest");
+    expect(err).toContain(
+      isAtomic ? "Nothing was written" : "/app is whole, and /new is a copy that may be out of date",
+    );
   },
 );
 

@@ -1,0 +1,257 @@
+/** Copies and moves subtrees, for the shell and the console. The plan is also the dry run. */
+import {
+  ConnectionLossError,
+  ErrorCode,
+  MultiError,
+  NodeExistsError,
+  NoNodeError,
+  ZkError,
+  type ZooKeeper,
+} from "../../../mod.ts";
+import { parentPath } from "../../../src/protocol/path.ts";
+import { formatZkError } from "../kit/error_text.ts";
+import { CliError, failure, wrongUsage } from "../kit/errors.ts";
+import { hasHiddenHash } from "../kit/text/acl_text.ts";
+import { groupDigits } from "../kit/text/quantities.ts";
+import { quoteForShell } from "../kit/text/shell_word.ts";
+import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
+import { type ApplyContext, explainApply } from "./explain_apply.ts";
+import { findQuotas } from "./find_quotas.ts";
+import { toTargetZnode } from "./pending_writes.ts";
+import { type Change, checkPlan, completePlan, type Plan, planCreation } from "./plan.ts";
+import { showPath } from "./plan_text.ts";
+import { moveQuota } from "./quota_znodes.ts";
+import { findNumberedParents } from "./sequence_counters.ts";
+import { joinSubtreePath, type ZnodeContent } from "./subtree.ts";
+import { dropEphemerals, type ZnodeCopy } from "./subtree_copy.ts";
+import { walk } from "./walk.ts";
+
+export interface TransferRequest {
+  readonly op: "copy" | "move";
+  readonly from: string;
+  readonly to: string;
+}
+
+export interface Transfer extends TransferRequest {
+  /** The znodes to write, with parents before their children. */
+  readonly nodes: readonly ZnodeCopy[];
+  /** Number of ephemeral znodes that are left out. */
+  readonly skipped: number;
+  /** The znodes that have a quota, relative to `from`. */
+  readonly quotas: readonly string[];
+  readonly plan: Plan;
+  /** The deletes of a move that does not fit into one transaction. They follow the plan. */
+  readonly laterDeletes: readonly Change[];
+  /** What will not be preserved. */
+  readonly warnings: readonly string[];
+}
+
+/** @throws {CliError} */
+export function checkMovePaths(from: string, to: string): void {
+  if (to === from || to.startsWith(`${from}/`) || from === "/") {
+    throw wrongUsage(`${from} cannot be moved to ${to}, which is inside it`);
+  }
+}
+
+/** @throws {CliError} If the znode exists. @throws {NoNodeError} If its parent does not. */
+export async function checkNewPath(client: ZooKeeper, path: string, more = ""): Promise<void> {
+  // A read can be refused where the create is allowed.
+  const [own, parent] = await Promise.all(
+    [path, parentPath(path)].map((each) => client.exists(each).catch(() => {})),
+  );
+  if (own) throw failure(`${path} already exists${more}`, { code: "NODEEXISTS", path });
+  if (parent === null) throw new NoNodeError(ErrorCode.noNode, { op: "create", path });
+}
+
+/** @param all The subtree at `from`. @throws {CliError} If the transfer is refused. @throws {ZkError} */
+export async function planTransfer(
+  client: ZooKeeper,
+  request: TransferRequest,
+  all: readonly ZnodeCopy[],
+): Promise<Transfer> {
+  const { op, from, to } = request;
+  const isMove = op === "move";
+  const nodes = dropEphemerals(all);
+  const ephemeral = all.find(({ stat }) => stat.ephemeralOwner !== 0n);
+  if (ephemeral !== undefined && (isMove || nodes.length === 0)) {
+    const path = joinSubtreePath(from, ephemeral.relativePath);
+    throw failure(
+      `${path} is ephemeral: it belongs to a session and cannot be ${isMove ? "moved" : "copied"}`,
+      { path },
+    );
+  }
+  const hidden = describeHiddenAcl(from, nodes);
+  if (hidden !== null) throw failure(`${hidden}. Nothing was changed`, { code: "NOAUTH", path: from });
+  await checkNewPath(client, to, isMove ? "; nothing was moved" : "");
+  const deletes = (isMove ? nodes : []).toReversed().map(({ relativePath, stat }): Change => (
+    { action: "delete", path: joinSubtreePath(from, relativePath), old: toTargetZnode(stat) }
+  ));
+  const whole = await planCreation(client, to, nodes, deletes);
+  // The copy gets its counters and final ACLs before anything is deleted.
+  const laterDeletes = whole.batches.length > 1 ? deletes : [];
+  const plan = laterDeletes.length > 0 ? await planCreation(client, to, nodes) : whole;
+  await checkPlan(client, plan);
+  if (isMove) refuseLostCounter(request, nodes, plan);
+  const [quotas, skipped] = [await findQuotas(client, from), all.length - nodes.length];
+  const warnings = [
+    ...plan.warnings,
+    ...describeSkippedQuotas(from, isMove ? [] : quotas),
+    ...describeSkippedEphemerals(skipped),
+  ];
+  if (nodes.some(({ kind }) => kind === undefined)) {
+    warnings.push(
+      "This server does not report which znodes are containers or have a TTL: all new ones are persistent",
+    );
+  }
+  return { op, from, to, nodes, skipped, quotas, plan, laterDeletes, warnings };
+}
+
+/** Without its counter, the next item of a queue would be sorted before the waiting ones. */
+function refuseLostCounter({ from, to }: TransferRequest, nodes: readonly ZnodeCopy[], plan: Plan): void {
+  const kept = new Set(plan.counters.map(({ path }) => path));
+  const lost = [...findNumberedParents(nodes)].find((path) => !kept.has(joinSubtreePath(to, path)));
+  if (lost === undefined) return;
+  const path = joinSubtreePath(from, lost);
+  throw failure(
+    `The sequence counter of ${showPath(path)} is too high to be moved, ` +
+      "so new children would get lower numbers than the present ones. " +
+      "Nothing was moved. Move it when it has no numbered child. If their order does not matter, use cp and then deleteall",
+    { path },
+  );
+}
+
+/** @throws {CliError} The message says what was written. @throws {ZkError} If the new root was refused. */
+export async function applyTransfer(
+  client: ZooKeeper,
+  transfer: Transfer,
+  options: ApplyOptions,
+): Promise<void> {
+  const { op, from, to, plan, laterDeletes, quotas } = transfer;
+  await write(client, plan, options, describeRemedy(transfer)).catch((error: Error) => {
+    // If the first create was refused, nothing was written, and the destination is at fault.
+    const stop = error.cause;
+    throw stop instanceof ApplyError && stop.cause instanceof MultiError && stop.refusal?.path === to
+      ? stop.refusal
+      : error;
+  });
+  if (laterDeletes.length > 0) await deleteSource(client, transfer, options);
+  for (const path of op === "move" ? quotas : []) {
+    await moveQuotaOrWarn(client, joinSubtreePath(from, path), joinSubtreePath(to, path), options);
+  }
+}
+
+function describeRemedy(transfer: Transfer): ApplyContext {
+  const { op, from, laterDeletes } = transfer;
+  if (op === "copy") return { remedy: describeCompletion(transfer) };
+  return laterDeletes.length > 0
+    ? { remedy: `Nothing was deleted from ${from}. ${describeCompletion(transfer)}` }
+    : {
+      remedy: `If ${from} still exists, move it again`,
+      aclRemedy: "Use setAcl to remove the extra entries, which are at the end of each ACL",
+    };
+}
+
+/** A second `cp` or `mv` would refuse the target, which exists now. */
+function describeCompletion({ op, from, to }: TransferRequest): string {
+  const [source, target] = [from, to].map((path) => quoteForShell(path));
+  return `To complete the ${op}, run in zoon shell: "export ${source} FILE", then "import -f --if-different ${target} FILE"` +
+    (op === "move" ? `, then "deleteall ${source}"` : "");
+}
+
+async function deleteSource(client: ZooKeeper, transfer: Transfer, options: ApplyOptions): Promise<void> {
+  const { from, to, plan, laterDeletes: changes } = transfer;
+  await checkSource(client, transfer, options.signal).catch((error: Error) => {
+    const [source, target] = [from, to].map((path) => quoteForShell(path));
+    throw failure(
+      `${error.message}\n${from} is whole, and ${to} is a copy that may be out of date. ` +
+        `Stop the clients that write to ${from}, and run in zoon shell: ` +
+        `"deleteall ${target}", then "mv ${source} ${target}"`,
+      { code: options.signal.aborted ? "INTERRUPTED" : "PARTIAL", path: from },
+    );
+  });
+  await write(client, await completePlan(client, { changes, counters: [], warnings: [] }), options, {
+    remedy:
+      `${to} has all znodes as they were copied. ${from} has those that are not yet deleted, with any later changes. ` +
+      `Stop the clients that write there. ${describeCompletion(transfer)}`,
+    earlier: plan.changes,
+  });
+}
+
+/** @throws {CliError} If another client has changed the source since it was read. */
+async function checkSource(
+  client: ZooKeeper,
+  { from, nodes }: Transfer,
+  signal: AbortSignal,
+): Promise<void> {
+  const unseen = new Map(nodes.map(({ relativePath, stat }) => [joinSubtreePath(from, relativePath), stat]));
+  for await (const batch of walk(client, from, { signal, readsData: true })) {
+    for (const { path, stat } of batch) {
+      const old = unseen.get(path);
+      if (!unseen.delete(path) || old?.mzxid !== stat?.mzxid || old?.aversion !== stat?.aversion) {
+        throw failure(`${showPath(path)}: another client ${old ? "changed" : "created"} it meanwhile`);
+      }
+    }
+  }
+  const [deleted] = unseen.keys();
+  if (deleted !== undefined) throw failure(`${showPath(deleted)}: another client deleted it meanwhile`);
+}
+
+async function write(
+  client: ZooKeeper,
+  plan: Plan,
+  options: ApplyOptions,
+  context: ApplyContext,
+): Promise<void> {
+  try {
+    await applyPlan(client, plan, options);
+  } catch (error) {
+    if (!(error instanceof ApplyError)) throw error;
+    const isPartial = error.cause instanceof MultiError && !(error.refusal instanceof NodeExistsError);
+    throw await explainApply(client, error, { ...context, code: isPartial ? "PARTIAL" : undefined });
+  }
+}
+
+async function moveQuotaOrWarn(
+  client: ZooKeeper,
+  from: string,
+  to: string,
+  { signal, onLoss }: ApplyOptions,
+): Promise<void> {
+  const notMoved = (why: string) => onLoss?.(`The quota of ${from} was not moved to ${to}: ${why}`);
+  if (client.chroot !== "") return notMoved("use setquota and delquota without a chroot");
+  try {
+    await moveQuota(client, from, to, signal);
+  } catch (error) {
+    if (error instanceof CliError) return notMoved(error.message);
+    if (!(error instanceof ZkError)) throw error;
+    if (!(error instanceof ConnectionLossError)) return notMoved(error.reason);
+    const message =
+      `The connection was lost. All znodes were moved, but the quota of ${from} may not have been`;
+    throw failure(message, { code: "CONNECTIONLOSS", sentence: formatZkError(error), cause: error });
+  }
+}
+
+/** @param quotas Paths relative to `root`. */
+export function describeSkippedQuotas(root: string, quotas: readonly string[]): string[] {
+  const paths = quotas.map((path) => joinSubtreePath(root, path)).join(", ");
+  return paths === ""
+    ? []
+    : [`The quota of ${paths} was left out; listquota prints it, and setquota sets it`];
+}
+
+export function describeSkippedEphemerals(skipped: number): string[] {
+  return skipped > 0 ? [`${groupDigits(skipped)} ephemeral znodes were left out`] : [];
+}
+
+/**
+ * Nobody could log in to a copy of an ACL without its hashes.
+ *
+ * @returns What to say about the first such znode; null if there is none.
+ */
+export function describeHiddenAcl(root: string, nodes: readonly ZnodeContent[]): string | null {
+  const hidden = nodes.find(({ acl }) => hasHiddenHash(acl));
+  if (hidden === undefined) return null;
+  const path = joinSubtreePath(root, hidden.relativePath);
+  return `The server hides the password hashes in the ACL of ${path}; ` +
+    "they are shown only with the admin permission (a)";
+}

@@ -1,0 +1,102 @@
+/** A draft or an answer belongs to a znode, not to its path. */
+import { describe, expect, test } from "bun:test";
+import { connect } from "../../../../mod.ts";
+import { entryFor } from "../../../unit/cli/lib/subtrees/imports.ts";
+import { chromium } from "./browser.ts";
+import { useServer } from "./open_page.ts";
+
+describe.skipIf(chromium === null)("in a browser", () => {
+  const fixture = useServer();
+  const { plant, setAcl, readAcl, has, open } = fixture;
+
+  test("the draft of an ACL ends with its znode", async () => {
+    await plant("/kd", "/elsewhere");
+    await using page = await open("/kd", "--auth", "digest:ann:secret");
+    await page.browser.click("ACL");
+    await page.clickOn(".acl label:nth-child(1) input");
+    await page.show("/elsewhere");
+    await fixture.zk.delete("/kd");
+    await fixture.zk.create("/kd", "secret", { acl: [{ scheme: "auth", id: "", perms: 31 }] });
+    await page.show("/kd");
+    await page.browser.click("ACL");
+    await page.browser.untilText("This is the ACL of the new znode");
+    await page.clickOn(".acl label:nth-child(1) input");
+    await page.preview();
+    await page.confirm();
+    expect(await readAcl("/kd")).toBe(entryFor("ann:secret", "drwa"));
+  });
+
+  test("an editor without input follows a znode that is created anew", async () => {
+    await fixture.zk.create("/host", "host=old");
+    await using page = await open("/host");
+    await page.browser.click("Edit");
+    await page.browser.until(`document.querySelector("textarea")?.value === "host=old"`);
+    await fixture.zk.delete("/host");
+    await page.browser.untilText("This znode does not exist");
+    await fixture.zk.create("/host", "host=NEW");
+    await page.browser.until(`document.activeElement.value === "host=NEW"`);
+    await page.browser.evaluate(`document.activeElement.setSelectionRange(8, 8)`);
+    await page.browser.type(";x=1");
+    await page.preview();
+    await page.confirm();
+    expect((await fixture.zk.getData("/host")).text).toBe("host=NEW;x=1");
+  });
+
+  test("typed text is not written to a new znode before the user has seen that", async () => {
+    await fixture.zk.create("/typed", "old");
+    await using page = await open("/typed");
+    await page.browser.click("Edit");
+    await page.fill("textarea", "mine");
+    await page.preview();
+    await fixture.zk.multi().delete("/typed").create("/typed", "NEW").commit();
+    await page.browser.evaluate(`document.querySelector("form.change").requestSubmit()`);
+    await page.browser.untilText("Somebody else created the znode anew");
+    expect((await fixture.zk.getData("/typed")).text).toBe("NEW");
+  });
+
+  test("a znode that is unmarked while the form is open stays", async () => {
+    await plant("/goes", "/stays");
+    await using page = await open("/");
+    for (const name of ["goes", "stays"]) await page.clickOn(`[aria-label="Mark ${name}"]`);
+    await page.browser.click("Delete …");
+    await page.browser.untilText("Delete 2 znodes");
+    await page.clickOn(`[aria-label="Mark stays"]`);
+    await page.browser.untilText("1 marked");
+    await page.confirm();
+    expect([await has("/goes"), await has("/stays")]).toEqual([false, true]);
+  });
+
+  test("the list of a restore is that of the subtree that returns", async () => {
+    await plant("/bin/first/1", "/bin/second/2");
+    for (const path of ["first/1", "first", "second/2", "second"]) await fixture.zk.delete(`/bin/${path}`);
+    await using page = await open("/bin");
+    await page.browser.click("Find deleted znodes");
+    for (const [name, child] of [["first", 1], ["second", 2]]) {
+      await page.clickOn(`.deleted li:has([href$=${name}]) button`);
+      await page.browser.untilText(`/bin/${name}/${child}`);
+    }
+    expect(await page.read("form.change")).not.toContain("first");
+    await page.confirm();
+    expect((await fixture.zk.getChildren("/bin")).children).toEqual(["second"]);
+  });
+
+  test("the address of a session is not shown for the next owner of the path", async () => {
+    await fixture.zk.create("/owned", "", { mode: "ephemeral" });
+    await using page = await open("/owned");
+    await page.browser.click("Whose?");
+    await page.browser.untilText("connected to");
+    await using next = await connect(fixture.server.address);
+    await next.multi().delete("/owned").create("/owned", "", { mode: "ephemeral" }).commit();
+    await page.browser.untilText(next.sessionId.toString(16));
+    expect(await page.read(".session")).not.toContain("connected to");
+  });
+
+  test("an ACL that another client has set appears by itself", async () => {
+    await plant("/quiet");
+    await using page = await open("/quiet");
+    await page.browser.untilText("may write");
+    await page.browser.untilText("world:anyone everything");
+    await setAcl("/quiet", "world:anyone:r");
+    await page.browser.untilText("world:anyone read");
+  });
+});

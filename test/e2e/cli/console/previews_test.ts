@@ -1,0 +1,146 @@
+/** The preview of a change is a dry run of its write. */
+import { describe, expect, test } from "bun:test";
+import { entryFor } from "../../../unit/cli/lib/subtrees/imports.ts";
+import { chromium } from "./browser.ts";
+import { useServer } from "./open_page.ts";
+
+describe.skipIf(chromium === null)("in a browser", () => {
+  const fixture = useServer();
+  const { plant, setAcl, readAcl, has, open } = fixture;
+
+  test.each(["Copy", "Move"])("%s refuses an ACL whose hashes the console cannot see", async (verb) => {
+    await plant(`/to${verb}/a`);
+    await setAcl(`/to${verb}/a`, `${entryFor("ann:secret")},world:anyone:r`);
+    await using page = await open(`/to${verb}`);
+    await page.browser.click(verb);
+    await page.fill(".fields input", "/stolen");
+    expect(await page.preview()).toContain(`hides the password hashes in the ACL of /to${verb}/a`);
+    await page.browser.evaluate(`document.querySelector("form.change").requestSubmit()`);
+    expect(await has("/stolen")).toBe(false);
+  });
+
+  test("two changes of one ACL entry are merged by permission", async () => {
+    await plant("/merge");
+    const withBob = (perms: string) => `world:anyone:cdrwa,${entryFor("bob:secret", perms)}`;
+    await setAcl("/merge", withBob("drw"));
+    await using page = await open("/merge");
+    await page.browser.click("ACL");
+    await page.clickOn(".acl li:nth-child(2) label:nth-child(2) input");
+    await page.preview();
+    await setAcl("/merge", withBob("dr"));
+    await page.browser.evaluate(`document.querySelector("form.change").requestSubmit()`);
+    await page.browser.untilText("Both changes were merged");
+    await page.preview();
+    await page.confirm();
+    expect(await readAcl("/merge")).toBe(withBob("r"));
+  });
+
+  test("a new child needs a new preview, but ephemerals and data do not; a quota moves along", async () => {
+    await plant("/three/a", "/three/b");
+    await fixture.zk.create("/zookeeper/quota/three/zookeeper_limits", "count=9,bytes=-1", { parents: true });
+    await using page = await open("/three");
+    await page.browser.click("Move");
+    await page.fill(".fields input", "/four");
+    expect(await page.preview()).toContain("Move 3 znodes");
+    await plant("/three/c");
+    await page.submit();
+    await page.browser.untilText("Move 4 znodes");
+    expect(await has("/four")).toBe(false);
+    await fixture.zk.create("/three/lock", "", { mode: "ephemeral" });
+    await fixture.zk.delete("/three/lock");
+    await fixture.zk.setData("/three/a", "beat");
+    await page.confirm();
+    expect((await fixture.zk.getData("/four/a")).text).toBe("beat");
+    expect((await fixture.zk.getData("/zookeeper/quota/four/zookeeper_limits")).text).toContain("count=9");
+    expect([await has("/three"), await has("/zookeeper/quota/three")]).toEqual([false, false]);
+  });
+
+  test("a delete is refused if a znode has come in place of another, but not if one has gone", async () => {
+    await plant("/swap/a", "/swap/b");
+    await using page = await open("/swap");
+    await page.browser.click("Delete");
+    await page.browser.untilText("2 znodes below");
+    await fixture.zk.delete("/swap/a");
+    await plant("/swap/new");
+    await page.submit();
+    await page.browser.untilText("have changed since the preview");
+    await page.browser.untilText("2 znodes below");
+    await fixture.zk.delete("/swap/new");
+    await page.confirm();
+    expect(await has("/swap")).toBe(false);
+  });
+
+  test.each([
+    ["bob", "digest", entryFor("bob:secret").slice(7, -6), true],
+    ["its own login", "digest", entryFor("ann:secret").slice(7, -6), false],
+    ["its own address", "ip", "127.0.0.0/8", false],
+    ["another address", "ip", "10.0.0.0/8", true],
+  ])("an ACL for %s only is set, and a lock-out is announced", async (_, scheme, id, isLockout) => {
+    const { path } = await fixture.zk.create("/lockout-", "", { sequential: true });
+    await using page = await open(path, "--auth", "digest:ann:secret");
+    await page.browser.click("ACL");
+    await page.browser.until(`document.querySelector(".acl select")`);
+    await page.browser.evaluate(`{
+      const select = document.querySelector(".acl select");
+      select.value = "${scheme}";
+      select.dispatchEvent(new Event("change"));
+    }`);
+    await page.fill(".acl input[aria-label=Id]", id);
+    expect((await page.preview()).match(/This console .*/g)).toEqual(
+      isLockout
+        ? [
+          "This console will not be able to read this znode.",
+          "This console will not be able to change this ACL again.",
+        ]
+        : null,
+    );
+    await page.confirm();
+    expect(await readAcl(path).catch(() => null)).toBe(isLockout ? null : `${scheme}:${id}:cdrwa`);
+  });
+
+  describe('"Put back"', () => {
+    const remove = async (page: Awaited<ReturnType<typeof open>>, path: string) => {
+      await page.show(path);
+      await page.browser.click("Delete");
+      await page.confirm();
+      await page.browser.untilText(`Deleted ${path}\n`);
+    };
+
+    test("undoes only the last delete", async () => {
+      await plant("/two/obsolete", "/two/wanted");
+      await using page = await open("/");
+      await remove(page, "/two/obsolete");
+      await remove(page, "/two");
+      await page.browser.click("Put back");
+      await page.browser.until(`!document.querySelector(".undo")`);
+      expect((await fixture.zk.getChildren("/two")).children).toEqual(["wanted"]);
+    });
+
+    test("says what it has not restored", async () => {
+      await plant("/anew/child");
+      await fixture.zk.create("/brief", "", { mode: "ephemeral" });
+      await using page = await open("/");
+      await remove(page, "/anew");
+      await fixture.zk.create("/anew", "new");
+      await page.browser.click("Put back");
+      await page.browser.untilText("These znodes exist again, and are not restored: /anew.");
+      expect([(await fixture.zk.getData("/anew")).text, await has("/anew/child")]).toEqual(["new", true]);
+      await remove(page, "/brief");
+      await page.browser.click("Put back");
+      await page.browser.untilText("Ephemeral znodes cannot be put back: /brief.");
+    });
+  });
+
+  test("an invalid path gets the shell's reason, and the tree goes on", async () => {
+    await plant("/n");
+    await using page = await open("/n");
+    await page.browser.click("New child");
+    await page.fill(".fields input", "x/");
+    expect(await page.preview()).toContain('"/n/x/" ends with a slash; did you mean /n/x?');
+    await page.fill("form.search input", "/n//a");
+    await page.browser.evaluate(`document.querySelector("form.search").requestSubmit()`);
+    await page.browser.untilText("has two slashes in a row; did you mean /n/a?");
+    await plant("/n/later");
+    await page.browser.until(`document.querySelector(".tree").innerText.includes("later")`);
+  });
+});

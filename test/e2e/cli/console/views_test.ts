@@ -1,0 +1,75 @@
+/** A view changes no data, and a card says only what it knows. */
+import { describe, expect, test } from "bun:test";
+import { Services } from "../../../../recipes.ts";
+import { chromium } from "./browser.ts";
+import { useServer } from "./open_page.ts";
+
+describe.skipIf(chromium === null)("in a browser", () => {
+  const fixture = useServer();
+  const { plant, open } = fixture;
+
+  test('"Add line breaks" changes only blanks', async () => {
+    const json = '{"timeout":30.0,"shards":{"10":"a","2":"b"},"ratio":0.12345678901234567890}';
+    await fixture.zk.create("/json", json);
+    await using page = await open("/json");
+    await page.browser.click("Edit");
+    await page.browser.click("Add line breaks");
+    await page.preview();
+    await page.browser.untilText('+   "timeout": 30.0,');
+    await page.confirm();
+    expect((await fixture.zk.getData("/json")).text.replace(/\s/g, "")).toBe(json);
+  });
+
+  test("numbers are shown and compared with their stored digits", async () => {
+    await fixture.zk.create("/digits", '{"far":1e400,"v":1.10}');
+    await using page = await open("/digits");
+    await page.browser.untilText('"far": 1e400');
+    await page.browser.click("Edit");
+    await page.fill("textarea", '{"far":1e400,"v":1.1}');
+    await page.preview();
+    await page.browser.untilText('-   "v": 1.10\n+   "v": 1.1');
+  });
+
+  test("the preview of binary data shows a byte of somebody else that it would overwrite", async () => {
+    const data = new Uint8Array(20_000);
+    await fixture.zk.create("/binary", data);
+    await using page = await open("/binary");
+    await page.browser.click("Edit");
+    await page.browser.until(`document.activeElement.matches("textarea")`);
+    await page.browser.evaluate(`document.activeElement.setSelectionRange(0, 2)`);
+    await page.browser.type("ff");
+    await fixture.zk.setData("/binary", data.with(19_008, 0xee));
+    await page.browser.untilText("+ 004a40  ee");
+    await page.browser.click("Merge it with my text");
+    await page.browser.untilText("This data cannot be merged");
+    await page.preview();
+    for (const line of ["+ 000000  ff", "- 004a40  ee"]) await page.browser.untilText(line);
+  });
+
+  test("a card says when a holder joined, and which instance is disabled", async () => {
+    await plant("/locks/job/lock-0000000001");
+    await new Services(fixture.zk, "/services").register({
+      name: "api",
+      address: "fd00::7",
+      port: 80,
+      enabled: false,
+    });
+    await using page = await open("locks");
+    await page.browser.untilText("/services/api");
+    expect(await page.read('[aria-label="/locks/job"] li')).toMatch(
+      /^holder no name joined (just now|.* ago)\n/,
+    );
+    expect(await page.read('[aria-label="/services/api"] li')).toStartWith("disabled [fd00::7]:80 joined");
+    expect(await page.read('[aria-label="/services/api"] .warn')).toBe("disabled");
+  });
+
+  test("a search in data finds the root", async () => {
+    await fixture.zk.setData("/", "a needle");
+    await using page = await open("/");
+    await page.clickOn("form.search [name=data]");
+    await page.fill("form.search input", "needle");
+    await page.browser.evaluate(`document.querySelector("form.search").requestSubmit()`);
+    await page.browser.untilText("1 found in");
+    expect(await page.read(".results li bdi")).toBe("/");
+  });
+});

@@ -1,0 +1,104 @@
+import { describe, expect, spyOn, test } from "bun:test";
+import * as sequenceCounters from "../../../../../cli/lib/subtrees/sequence_counters.ts";
+import type { ZooKeeper } from "../../../../../mod.ts";
+import { OpCode } from "../../../../../src/protocol/op_code.ts";
+import { makeTempPath } from "../../../../kit/temporary.ts";
+import { ImportServer, inflateWrites, type Znodes } from "./imports.ts";
+
+const source: Znodes = { "/app": [""], "/app/a": ["1"], "/app/z": ["2"] };
+
+describe("a move of several transactions", () => {
+  /** Moves /app while another client acts before one of the multis, and follows the advice. */
+  async function moveDuring(multi: number, act: (other: ZooKeeper) => Promise<unknown>) {
+    using _ = inflateWrites();
+    const server = await new ImportServer().plant(source);
+    const other = await server.connect();
+    let [multis, before] = [0, source];
+    const { code, err } = await server.run("mv /app /new", {
+      async onRequest(op) {
+        if (op !== OpCode.multi || ++multis !== multi) return;
+        await act(other);
+        before = server.read();
+      },
+    });
+    const under = (znodes: Znodes, root: string) =>
+      Object.entries(znodes).filter(([path]) => path.startsWith(root)).map((
+        [path, znode],
+      ) => [path.slice(4), znode]);
+    expect([code, under(server.read(), "/app")]).toEqual([1, under(before, "/app")]);
+    const advice = /run in zoon shell: (.*)/.exec(err)![1].replaceAll(", then ", "\n").replaceAll('"', "");
+    expect((await server.run(advice.replaceAll("FILE", makeTempPath("rest.json")))).code).toBe(0);
+    expect([under(server.read(), "/app"), under(server.read(), "/new").sort()]).toEqual([
+      [],
+      under(before, "/app").sort(),
+    ]);
+    return err;
+  }
+
+  test.each<[string, (other: ZooKeeper) => Promise<unknown>]>([
+    ["/app/a: another client changed", (other) => other.setData("/app/a", "theirs")],
+    [
+      "/app/a: another client changed",
+      (other) => other.setAcl("/app/a", [{ scheme: "world", id: "anyone", perms: 17 }]),
+    ],
+    [
+      "/app/a: another client changed",
+      (other) => other.multi().delete("/app/a").create("/app/a", "anew").commit(),
+    ],
+    ["/app/b: another client created", (other) => other.create("/app/b", "")],
+    ["/app/a: another client deleted", (other) => other.delete("/app/a")],
+  ])("checks its source before the first delete: %s (%#)", async (reason, act) => {
+    expect(await moveDuring(1, act)).toContain(
+      `${reason} it meanwhile\n/app is whole, and /new is a copy that may be out of date`,
+    );
+  });
+
+  test("does not call the copy complete if a change comes during the deletes", async () => {
+    const err = await moveDuring(3, (other) => other.setData("/app/a", "theirs"));
+    expect(err).toContain("/new has all znodes as they were copied. /app has those that are not yet deleted");
+  });
+});
+
+describe("the sequence counter", () => {
+  /** Makes each znode with a child or a deleted child seem to have had this many. */
+  const inflateCounters = (count: number) =>
+    spyOn(sequenceCounters, "nextSequenceNumber").mockImplementation(({ cversion }) =>
+      cversion > 0 ? count : 0
+    );
+
+  test("of a queue is not lost by a move, also deep in the subtree", async () => {
+    const queue: Znodes = { "/app": [""], "/app/q": [""], "/app/q/item-0000209999": ["x"] };
+    const server = await new ImportServer().plant(queue);
+    using _ = inflateCounters(210_000);
+    const { code, err } = await server.run("mv /app /new");
+    expect([code, err]).toEqual([
+      1,
+      expect.stringMatching(/^The sequence counter of \/app\/q .*Nothing was moved/),
+    ]);
+    expect(server.read()).toEqual(queue);
+    expect((await server.run("cp /app /new\ndeleteall /app")).code).toBe(0);
+  });
+
+  test("of a busy parent without a numbered child does not stop a move", async () => {
+    const server = await new ImportServer().plant(source);
+    using _ = inflateCounters(210_000);
+    expect((await server.run("mv /app /new")).code).toBe(0);
+    expect(Object.keys(server.read())).toEqual(["/new", "/new/a", "/new/z"]);
+  });
+
+  test("of a queue is kept before those of other parents", () => {
+    const sources = Object.entries({
+      "": undefined,
+      "/locks": 150_000,
+      "/q": 160_000,
+      "/q/item-0000159999": undefined,
+    })
+      .map(([relativePath, sequence]) => ({
+        path: `/new${relativePath}`,
+        znode: { relativePath, sequence, data: null, acl: [] },
+      }));
+    expect(sequenceCounters.planCounters(sources, [], new Map()).counters).toMatchObject([{
+      path: "/new/q",
+    }]);
+  });
+});
