@@ -23,7 +23,7 @@ const patterns: readonly (readonly [RegExp, RecipeKind, isShared: boolean])[] = 
   [/(?:latch-|^n_)(\d{10}|-\d{9,10})$/, "election", false],
   [/(?:lock-|__lock__|^x-[\da-f]+-)(\d{10}|-\d{9,10})$/, "lock", false],
   [/lease-(\d{10}|-\d{9,10})$/, "semaphore", true],
-  [/__party__(\d{10}|-\d{9,10})$/, "group", true],
+  [/__party__(\d{10}|-\d{9,10})?$/, "group", true],
 ];
 
 export function parseRecipeName(name: string): RecipeName | null {

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { findRecipes } from "../../cli/console/find_recipes.ts";
 import type { Preview, ZnodeDetails } from "../../cli/console/messages.ts";
 import { connect } from "../../mod.ts";
+import { createWithoutStat } from "../../src/client/internals.ts";
 import { startProcess } from "../kit/process.ts";
 import { startServer } from "../kit/server.ts";
 import { startZoon } from "../kit/zoon.ts";
@@ -26,7 +27,8 @@ test("the cards of kazoo's recipes", async () => {
     "semaphore /idle: only holds",
     "lock /lock: first holds, second waits",
     "group /party: guest member",
-    "semaphore /pool: first holds, second waits, third waits",
+    // kazoo itself stores the names of these waiters in this form.
+    "semaphore /pool: first holds, b'second' waits, b'third' waits",
     "read-write lock /rw: first holds, second holds, third waits",
   ]);
 });
@@ -45,7 +47,7 @@ test.each(["apache-3.4", "apache-3.6"] as const)(
   async (flavor) => {
     await using server = await startServer({ flavor });
     await using zk = await connect(server.address);
-    await zk.create("/a");
+    await createWithoutStat(zk, "/a", null);
     await using run = startZoon(["console", "-s", server.address, "--write"]);
     const [, url] = await run.line(/^(http:\S+)\//);
     const [, token] = /name="zoon-token" content="([^"]+)"/.exec(await (await fetch(url)).text())!;
@@ -67,7 +69,7 @@ test.each(["apache-3.4", "apache-3.6"] as const)(
     expect(await warn("digest:super:D/InIHSb7yEEbrWz8b9l71RjZJU=:ra")).toBe(
       "This console will not be able to read this znode",
     );
-    await zk.create("/a/b");
+    await createWithoutStat(zk, "/a/b", null);
     const change = { op: "deleteAll", paths: ["/a"] };
     expect(await post("write", { ...change, seen: (await post("preview", change)).seen })).toHaveProperty(
       "deletion",
