@@ -29,7 +29,7 @@ export interface CallContext {
   readonly withStat?: boolean;
   /** True if the result is stored in a variable. */
   readonly hasVariable?: boolean;
-  /** True at the prompt, where a mistake that cannot be undone is refused. */
+  /** True at the prompt, where a Tab after a path was meant to complete it. */
   readonly isPrompt?: boolean;
   /** The variables that are set. */
   readonly names?: Iterable<string>;
@@ -513,7 +513,7 @@ function findRole({ kind, name }: OperandSpec): WordRole {
 /** Validates an operand. @returns The operand, made absolute if it is a path. */
 function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], context: CallContext): Word {
   if (spec.kind === "place" || spec.kind === "servers") refuseEmptyVariable(word);
-  if (!word.isPending) spec.check?.(word, context.isPrompt);
+  if (!word.isPending) spec.check?.(word);
   if (spec.kind !== "path") return word;
   const path = resolvePath(word, context.place ?? null, flags.sequential === true);
   return path === word.text ? word : new Word(path);

@@ -59,8 +59,8 @@ export interface OperandSpec {
   readonly here?: boolean;
   /** True if the last operand may be given several times. */
   readonly repeats?: boolean;
-  /** @param isPrompt True if a person has typed the operand. @throws {CliError} If the operand is invalid. */
-  readonly check?: (word: Word, isPrompt?: boolean) => unknown;
+  /** @throws {CliError} If the operand is invalid. */
+  readonly check?: (word: Word) => unknown;
   /** @returns A warning if the operand may not do what the user intended; otherwise undefined. */
   readonly warning?: (word: Word) => string | undefined;
 }

@@ -11,9 +11,10 @@ import { formatShortList, formatStep, stepsToJson, summarizeSteps } from "../../
 import { findNumberedParents } from "../../lib/subtrees/sequence_counters.ts";
 import { isHidden, joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { dropEphemerals } from "../../lib/subtrees/subtree_copy.ts";
+import { describeHiddenAcl } from "../../lib/subtrees/transfer.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { compressedFormats } from "./compressed_files.ts";
-import { describeHiddenAcl, readWithProgress, warnOfSkippedEphemerals, warnOfSkippedQuotas } from "./copy.ts";
+import { readWithProgress, warnOfSkippedEphemerals, warnOfSkippedQuotas } from "./copy.ts";
 import { loadPlanId, printDryRunNotice, reportChanges, reviewFlags } from "./plan_report.ts";
 
 const flags = {

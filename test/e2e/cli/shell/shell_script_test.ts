@@ -129,7 +129,7 @@ test("exists, expect and wait end with 1 for no, and with 3 if they could not as
 });
 
 test("a digest with a password in place of its hash gets one warning", async () => {
-  const { err } = await run(["create", "/plain-digest", "x", "digest:bob:secret:cdrwa"]);
+  const { err } = await run(["create", "/plain-digest", "x", "world:anyone:cdrwa,digest:bob:secret:cdrwa"]);
   expect(err.match(/An ACL entry/g)).toHaveLength(1);
 });
 

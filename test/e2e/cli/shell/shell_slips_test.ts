@@ -42,20 +42,18 @@ test("a script with a variable that is not set runs no line, and --check needs t
 });
 
 test("the client does not repeat the warning of a line that was sent ahead", async () => {
-  const { err } = await run("ls /\ncreate /ahead v digest:u:pw:r", "-k");
+  const { err } = await run("ls /\ncreate /ahead v world:anyone:cdrwa,digest:u:pw:r", "-k");
   expect(err).toMatch(/^stdin, line 2: warning: .*lets nobody in.*\n$/);
 });
 
 test.each([
-  ["digest", "digest:bob:secret:cdrwa", []],
-  ["none", "world:anyone:", []],
-  ["zkcli-digest", "digest:bob:secret:cdrwa", ["--as-zkcli"]],
-  ["zkcli-none", "world:anyone:", ["--as-zkcli"]],
+  ["digest", "digest:bob:secret:cdrwa"],
+  ["none", "world:anyone:"],
 ])(
-  "a single command sets an ACL that locks out, warns once, and delete still works: %s",
-  async (name, acl, flags) => {
+  "zkCli.sh sets an ACL that locks out, warns once, and delete still works: %s",
+  async (name, acl) => {
     const path = `/locked-${name}`;
-    const shell = (...words: string[]) => runShell([...flags, "-s", fixture.server.address, ...words]);
+    const shell = (...words: string[]) => runShell(["--as-zkcli", "-s", fixture.server.address, ...words]);
     await fixture.zk.create(path);
     const { code, err } = await shell("setAcl", path, acl);
     expect(code).toBe(0);

@@ -244,7 +244,7 @@ describe("znodes", () => {
 });
 
 describe("what decides a write or an exit code", () => {
-  const hidden = "setAcl /a/b world:anyone:r,digest:alice:x=:cdrwa";
+  const hidden = "setAcl /a/b world:anyone:r,digest:super:D/InIHSb7yEEbrWz8b9l71RjZJU=:cdrwa";
   const noLimit = "quota for /a does not exist.";
   testRows(["line by line"], [
     [`${hidden}; cp /a /x; exists /x`, 1, "…hides the password hashes… | /x does not exist"],

@@ -81,7 +81,6 @@ describe("a warning", () => {
     ["root = echo /\ndeleteall $root", "names the root"],
     ["t = echo /etc\ncd /tenants\ndeleteall $t", "is not relative to the znode set by cd"],
     ["ls /a true", "deprecated"],
-    ["create /a x digest:bob:secret:r", "lets nobody in"],
     ["wait /ready\ncreate /a -f DIR/later", "Cannot read"],
   ])("is given for %j", async (script, warning) => {
     const [finding, ...others] = await findingsOf(`echo $v\n${script}`, { v: "a/b" });
@@ -296,12 +295,6 @@ describe.each([
     expect([await run(line), tree.requests]).toEqual([2, []]);
     expect(seen.err).toMatch(/^.*lets nobody in.*\nNothing was written, since only the super user .*\n$/);
     expect(seen.err).not.toContain("secret");
-  });
-
-  test.each(lines)("gets a warning with the way back in a script: %s", async (line) => {
-    expect(await findingsOf(line)).toEqual([
-      expect.stringMatching(/^1 warning: .*lets nobody in.*super user.*delete still removes/),
-    ]);
   });
 });
 

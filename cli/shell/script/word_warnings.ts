@@ -1,1 +1,0 @@
-export { describeOperator } from "./word_mistakes.ts";
