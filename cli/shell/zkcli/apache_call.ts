@@ -64,8 +64,12 @@ export function parseApacheCall(
   if (name === "create") parseAsZoonCall(command, [...flags, "/"]);
   const aclAt = command.operands.findIndex((operand) => operand.name === "acl");
   if (aclAt in operands) operands[aclAt] = keepValidAclEntries(name, call, operands[aclAt], shell);
-  // `setAcl -R` continues even if no ACL entry is valid.
-  const unchecked = name === "setAcl" ? { ...command, check: undefined } : command;
+  // Apache's shell sets an ACL that locks everybody out. `setAcl -R` continues even if no entry is valid.
+  const unchecked = {
+    ...command,
+    operands: command.operands.map((each, at) => at === aclAt ? { ...each, check: undefined } : each),
+    check: name === "setAcl" ? undefined : command.check,
+  };
   return parseAsZoonCall(unchecked, [...flags, "--", ...operands]);
 }
 
