@@ -201,7 +201,8 @@ describe("a lost reply", () => {
     return result;
   }
 
-  beforeAll(() => run("set -p /cut/a 1\ncreate /source"));
+  // Of the requests of cp, only the write has the data.
+  beforeAll(() => run("set -p /cut/a 1\ncreate /source /cut"));
 
   test.each([
     "begin\ncreate /cut/t\ncommit",
@@ -209,7 +210,7 @@ describe("a lost reply", () => {
     "create --if-missing /cut/c",
     "delete --if-exists /cut/d",
     "setAcl /cut world:anyone:cdrwa",
-    "cp /source /cut/copy",
+    "cp /source /copy",
   ])("to %j ends with 3", async (script) => {
     const { code, out, err } = await runCut(script, "--json");
     expect([code, JSON.parse(out.trimEnd().split("\n").at(-1)!).error.mayHaveHappened]).toEqual([3, true]);
