@@ -16,7 +16,8 @@ import { readSubtree } from "../lib/subtrees/subtree_copy.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { applyTransfer, checkMovePaths, checkNewPath, planTransfer } from "../lib/subtrees/transfer.ts";
 import { collectForbidden, walk } from "../lib/subtrees/walk.ts";
-import type { Preview, Written, ZnodeVersion } from "./messages.ts";
+import type { ApplyOptions } from "../lib/subtrees/apply_plan.ts";
+import type { Deletion, Preview, Written, ZnodeVersion } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
 import { planUndelete } from "./undelete.ts";
 import type { LogPlace } from "./znode_history.ts";
@@ -69,16 +70,19 @@ export interface WriteContext {
 interface DryRun extends Preview {
   /** Replaces the comparison with `seen`. */
   isCoveredBy?(seen: string): boolean;
-  apply(): Promise<Written | void>;
+  readonly deletion?: Deletion;
+  apply(options: ApplyOptions): Promise<unknown>;
 }
 
 /** @throws {ZkError} @throws {CliError} It was refused; the message says what is done and what is not. */
 export async function write(context: WriteContext, change: Write): Promise<Written> {
-  const { seen, isCoveredBy, apply } = await runDry(context, change);
+  const { seen, isCoveredBy, deletion, apply } = await runDry(context, change);
   if (!(isCoveredBy?.(change.seen ?? "") ?? seen === change.seen)) {
     throw failure("The znodes have changed since the preview. Nothing was written. Review the new preview.");
   }
-  return await apply() ?? {};
+  const losses: string[] = [];
+  await apply({ signal: context.signal, onLoss: (loss) => losses.push(loss) });
+  return { losses, deletion };
 }
 
 /** @throws {ZkError} @throws {CliError} If the write would be refused. */
@@ -94,31 +98,20 @@ async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
   const { client } = context;
   // Sync first, so that the dry run sees what was just written through another server.
   await client.sync("/");
-  if ("data" in change) await checkDataSize(client, change.path, Buffer.byteLength(change.data, "base64"));
+  const bytes = Buffer.from("data" in change ? change.data : "", "base64");
+  if ("data" in change) await checkDataSize(client, change.path, bytes.length);
   if ("czxid" in change) await checkVersion(client, change);
   switch (change.op) {
     case "create":
       await checkNewPath(client, change.path);
-      return {
-        znodes: 1,
-        apply: async () =>
-          void await createWithoutStat(client, change.path, Buffer.from(change.data, "base64")),
-      };
+      return { znodes: 1, apply: () => createWithoutStat(client, change.path, bytes) };
     case "set":
-      return {
-        znodes: 1,
-        apply: async () =>
-          void await client.setData(change.path, Buffer.from(change.data, "base64"), change.version),
-      };
+      return { znodes: 1, apply: () => client.setData(change.path, bytes, change.version) };
     case "setAcl": {
       const acl = readAcl(change);
       refuseLockout(acl);
       const warnings = [describeWrongId(acl) ?? []].flat();
-      return {
-        znodes: 1,
-        warnings,
-        apply: async () => void await client.setAcl(change.path, acl, change.version),
-      };
+      return { znodes: 1, warnings, apply: () => client.setAcl(change.path, acl, change.version) };
     }
     case "deleteAll":
       return await runDeleteDry(context, change);
@@ -182,12 +175,11 @@ async function runDeleteDry({ client, signal }: WriteContext, change: Write<"del
     znodes,
     warnings,
     seen: `${znodes} ${newestZxid}`,
+    deletion: { paths, at: client.lastZxid, warnings },
     isCoveredBy: (seen) => [znodes, newestZxid].every((now, at) => now <= Number(seen.split(" ")[at])),
     async apply() {
-      const deletion = { paths, at: client.lastZxid, warnings };
       if (znodes === 1) await client.delete(paths[0], change.version);
       else for (const path of paths) await deleteSubtree(client, path, { signal });
-      return { deletion };
     },
   };
 }
@@ -207,11 +199,7 @@ async function runTransferDry(
     warnings,
     // Without the data: a subtree with a heartbeat could never be copied.
     seen: hashAll(nodes.map(({ relativePath, stat }) => `${relativePath} ${stat.czxid} ${stat.aversion}`)),
-    async apply() {
-      const losses: string[] = [];
-      await applyTransfer(client, transfer, { signal, onLoss: (loss) => losses.push(loss) });
-      return { losses };
-    },
+    apply: (options) => applyTransfer(client, transfer, options),
   };
 }
 
@@ -232,11 +220,7 @@ async function runUndeleteDry(
         : [`These znodes exist again, and are not restored: ${formatShortList([...new Set(kept)])}`],
     ],
     seen: hashAll(created.flatMap(({ path, znode }) => [path, znode.data ?? "", JSON.stringify(znode.acl)])),
-    async apply() {
-      const losses: string[] = [];
-      await applyRestore(client, plan, { signal, onLoss: (loss) => losses.push(loss) });
-      return { losses };
-    },
+    apply: (options) => applyRestore(client, plan, options),
   };
 }
 
