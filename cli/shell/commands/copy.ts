@@ -82,8 +82,6 @@ export function readWithProgress(client: ZooKeeper, path: string, shell: Shell):
   );
 }
 
-export { describeHiddenAcl } from "../../lib/subtrees/transfer.ts";
-
 export function warnOfSkippedQuotas(root: string, quotas: readonly string[], shell: Shell): void {
   for (const warning of describeSkippedQuotas(root, quotas)) shell.warn(warning);
 }
