@@ -63,7 +63,9 @@ zoonTest(
       await Promise.all(servers.running.map((member) => member.kill()));
       const [first, second, apache] = servers.members;
       const [oldest] = readdirSync(apache.versionDir).filter((name) => name.startsWith("log.")).sort();
-      rmSync(join(apache.versionDir, oldest));
+      // The snapshots of the starts would make that log needless.
+      const snapshots = readdirSync(apache.versionDir).filter((name) => /^snapshot\.(?!0$)/.test(name));
+      for (const name of [oldest, ...snapshots]) rmSync(join(apache.versionDir, name));
       apache.flavor = flavor;
       await create(await startLedBy(servers, 3), "/newest");
       for (const follower of [first, second]) await follower.logs(/Digest mismatch/);

@@ -47,7 +47,7 @@ if (values.help || chosen.length < values.with.length) {
 const settleMs = 60_000;
 /** A member of Zoon's logs this if it waits for an operator. */
 const waits = /all voters are connected, but none/;
-/** Three epochs, and so three logs. A snapshot is written in the first one. */
+/** Three epochs, and so three logs. A snapshot is written in the first one, and starts write their own. */
 const writesOfEpochs = [24, 3, 3];
 const cfg = { ...testCfg, snapCount: "20" };
 const quorum = 2;
@@ -78,7 +78,7 @@ async function prepare(flavor: Flavor): Promise<Prepared> {
     // The followers get the last commit by a ping.
     await Bun.sleep(1000);
     await Promise.all(ensemble.members.map((member) => member.stop()));
-    // Snapshots come at random. A later one would make the older log needless.
+    // Snapshots come at random. A later one would make the result depend on chance.
     ensemble.configure({ snapCount: "100000" });
   }
   for (const { id, versionDir } of ensemble.members) {

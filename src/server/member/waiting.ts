@@ -261,7 +261,7 @@ export class Waiting {
         const prepare = isHere && database.summary.state === "damaged" ? `${repair}, ` : "";
         return `to give up the data of ${where} and use the other servers' data, stop ${where}, ` +
           `${run([...new Set(moves)].join(" && "))}, and start it. ` +
-          `To keep that data instead, ${prepare}save it with zoon backup save, and restore that on all servers`;
+          `To keep that data instead, ${prepare}save it with zoon backup save --at now, and restore that on all servers`;
       }
     }
   }
