@@ -26,7 +26,7 @@ test("an observer without a log is no source of backups, and loses nothing as th
     expect(await runZoon(["backup", "save", "--require-serving", zooCfg, backup]))
       .toMatchObject({ code: 1, err });
     expect(existsSync(backup)).toBe(false);
-    expect(await runZoon(["backup", "save", zooCfg, backup])).toMatchObject({ code: 0, err });
+    expect(await runZoon(["backup", "save", "--at", "now", zooCfg, backup])).toMatchObject({ code: 0, err });
     for (const words of [["history", "/"], ["at", "now", "ls", "/"]]) {
       expect(await runZoon([words[0], "--data-dir", zooCfg, ...words.slice(1)])).toMatchObject({ err });
     }

@@ -232,7 +232,7 @@ test("the advice to keep another history that is damaged begins with a repair", 
   await down(1, 2, 3);
   const backup = `${makeTempPath()}.gz`;
   expect((await zoon(...words.split(" "))).code).toBe(0);
-  expect((await zoon("backup", "save", zooCfg(3), backup)).code).toBe(0);
+  expect((await zoon("backup", "save", "--at", "now", zooCfg(3), backup)).code).toBe(0);
   expect((await zoon("backup", "restore", "--move-old", backup, ...[1, 2, 3].map(zooCfg))).code).toBe(0);
   await ensemble.start();
   await expectZnodes(1, "a");
