@@ -68,8 +68,6 @@ function groupItems<T extends object>(all: T[], visible: T[], getGroup: (item: T
   return (groups as Map<string, T[]>).set("Connecting:", last);
 }
 
-const getErrHelpWidth = () => getHelpWidth(isTerminal(2) ? process.stderr : {});
-
 const helpAbout = "Print the help of a command.";
 
 /**
@@ -102,7 +100,7 @@ export function buildProgram(
     .configureOutput({
       // Commander would ask `process.stdout`, which makes a pipe non-blocking for all who write to it.
       getOutHelpWidth: getHelpWidth,
-      getErrHelpWidth,
+      getErrHelpWidth: () => getHelpWidth("stderr"),
       getOutHasColors: () => false,
       getErrHasColors: () => false,
       // The version stays on one line, for scripts that read it.
@@ -110,7 +108,7 @@ export function buildProgram(
       // An error stays on one line in a pipe, so that a log or grep has all of it.
       writeErr: (text) =>
         writeErr(
-          text.startsWith("error:") && !isTerminal(2) ? text : fitText(text, getErrHelpWidth()),
+          text.startsWith("error:") && !isTerminal(2) ? text : fitText(text, getHelpWidth("stderr")),
         ),
     })
     // By default, Commander does not wrap the help of options on a narrow terminal.

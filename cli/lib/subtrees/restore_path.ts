@@ -54,6 +54,7 @@ export async function restorePath(
   if (dryRun) writeErr(`${describeDryRun(servers, client.chroot)}\n`);
   const plan = await planRestore(client, znodes, first, {
     ...rules,
+    sourcePath: path,
     isShown: dryRun && !json,
     signal: new AbortController().signal,
     onCompared: (count) => progressLine.update(() => `${formatCount(count, "znode")} compared`),

@@ -1,5 +1,6 @@
 /** The help and the manual that the executable carries. */
 import { expect, test } from "bun:test";
+import { startScript } from "../flag_rows.ts";
 import { zoonBinary } from "../../kit/zoon.ts";
 import { TerminalRun } from "../../kit/terminal.ts";
 import { startZoon } from "../../kit/zoon.ts";
@@ -37,3 +38,21 @@ test.each([
   expect(await run.ended).toMatchObject({ code: 0 });
   await run.end();
 });
+
+// Later programs would lose their output in a pipe that is non-blocking.
+test.skipIf(process.platform !== "linux").each([
+  "--help",
+  "",
+  "shell --nope",
+  "shell help",
+  "shell help set",
+  "help guide",
+])(
+  "zoon %s leaves a pipe as it was",
+  async (words) => {
+    const flags = "grep ^flags: /proc/self/fdinfo/1";
+    const { out } = await startScript(`{ ${flags}; zoon ${words} || :; ${flags}; } 2>&1 | grep ^flags:`, {})
+      .ended;
+    expect(out).toMatch(/^(flags:.*\n)\1$/);
+  },
+);

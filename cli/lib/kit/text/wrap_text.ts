@@ -1,11 +1,14 @@
+import { isTerminal } from "../../../../src/io/process/is_terminal.ts";
+
 /** Breaks running text into lines at spaces; a word longer than `width` gets a line of its own. */
 export function wrapText(text: string, width: number): string[] {
   return Bun.wrapAnsi(text, width).split("\n");
 }
 
 /** @returns The width for help text: the terminal's width, or 80 columns in a pipe. */
-export function getHelpWidth({ columns }: { readonly columns?: number } = process.stdout): number {
-  return columns || 80;
+export function getHelpWidth(stream: "stdout" | "stderr" = "stdout"): number {
+  // Loading the stream would make a pipe non-blocking, also for the other programs that write to it.
+  return isTerminal(stream === "stdout" ? 1 : 2) && process[stream].columns || 80;
 }
 
 /** Fits help text to a width: rewraps paragraphs with an overlong line, and wraps long indented lines. */

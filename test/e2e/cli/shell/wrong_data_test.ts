@@ -1,4 +1,4 @@
-/** Mistakes in the system's shell that would store or print wrong data, and the correct lines beside them. */
+/** Mistakes in the system's shell that would store or delete the wrong data, and correct lines like them. */
 import { describe } from "bun:test";
 import { testRows } from "../../flag_rows.ts";
 import { useShellFixture } from "../../shell_harness.ts";
@@ -67,5 +67,15 @@ describe("get into a file", () => {
     [`${store(`{"a":"${mark}x\\\\n"}`)}; zoon shell get /db > got; echo >> data; cmp data got`, 0, ""],
     [`${store(`${mark}\\033`)}; zoon shell get /db`, 0, "\\xe2\\x80\\xab\\x1b"],
     [`${store("a\\377")}; zoon shell get /db`, 0, "a\\xff"],
+  ]);
+});
+
+describe("restore --delete at the root", () => {
+  const restore =
+    'zoon shell create --if-missing /shop; zoon shell set -p /shop/a 1; zoon backup save "$DATA" saved; ' +
+    "zoon shell create --if-missing /kafka; zoon restore saved --delete";
+  testRows(async () => ({ ...await prepare(), DATA: fixture.server.dataDir }), [
+    [`${restore} --path /shop --to /$UNSET || zoon shell exists /kafka`, 0, "…refuses to delete …/kafka…"],
+    [`zoon shell delete --if-exists /kafka; ${restore} --path /`, 0, "…deleted  /kafka…"],
   ]);
 });

@@ -69,6 +69,7 @@ test.each([
   "digest bob:a hunter > file",
   "x = digest hunter",
   "setAcl /open auth:bob:a$hunter:cdrwa",
+  "setAcl /open digest:bob:my,hunter:cdrwa",
   "setAcl /open auth:bob:my hunter:cdrwa",
   "setAcl /open world:anyone:r auth:bob:hunter:cdrwa",
   "create /new two words auth:bob:hunter:cdrwa",
