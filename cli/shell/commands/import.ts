@@ -269,8 +269,8 @@ async function planRemainingChanges(
   return rest?.changes.filter(isWrite).every((change) => allowed.has(identify(change))) ? rest : null;
 }
 
-function warnIfNotAtomic({ batches: { length: transactions } }: Plan, shell: Shell): void {
-  if (transactions === 1) return;
+function warnIfNotAtomic({ batches: { length: transactions }, refusal }: Plan, shell: Shell): void {
+  if (transactions === 1 || refusal !== undefined) return;
   shell.warn(
     `This import is not atomic: it exceeds 1 MB and takes ${groupDigits(transactions)} transactions. ` +
       "If it stops halfway, import -f completes it",
