@@ -1,6 +1,6 @@
 /** Suggestions for unknown `zoon` commands that new users are likely to try. */
 import { quoteForShell } from "./lib/kit/text/shell_word.ts";
-import { nodeActions } from "./lib/servers/node_actions.ts";
+import { serverActions } from "./lib/servers/server_actions.ts";
 import { commandTable } from "./shell/command_table.ts";
 import { findCommand } from "./shell/find_command.ts";
 
@@ -30,7 +30,7 @@ export function adviseOnUnknownCommand(words: readonly string[]): string | null 
   const [name] = words;
   const guess = guesses.find(([names]) => names.test(name));
   if (guess !== undefined) return `${name} is not a command; ${guess[1]}`;
-  if (Object.hasOwn(nodeActions, name)) {
+  if (Object.hasOwn(serverActions, name)) {
     const typed = words.map(quoteForShell).join(" ");
     return `${name} is a subcommand of zoon ensemble; run: zoon ensemble ${typed}`;
   }

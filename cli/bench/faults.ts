@@ -8,8 +8,8 @@ import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
-import type { NodeAction } from "../lib/servers/node_actions.ts";
-import { isLeading, isServing, type NodeView } from "../lib/servers/node_view.ts";
+import type { ServerAction } from "../lib/servers/server_actions.ts";
+import { isLeading, isServing, type LocalServerView } from "../lib/servers/server_view.ts";
 import type { Bench, Measurement, RoundSettings } from "./bench.ts";
 import { FaultPhases, type FaultSpan, type PhaseFigures } from "./fault_phases.ts";
 import type { Fault } from "./flags.ts";
@@ -107,44 +107,44 @@ export class Faults {
 
   /** A message for each fault that is not undone yet. */
   get leftovers(): string[] {
-    return this.#events.flatMap(({ action, node, endedAtMs }) =>
-      action === "run" || node === null || endedAtMs !== null
+    return this.#events.flatMap(({ action, node: server, endedAtMs }) =>
+      action === "run" || server === null || endedAtMs !== null
         ? []
-        : `to undo the fault: ${this.#formatUndoCommand(action, node)}`
+        : `to undo the fault: ${this.#formatUndoCommand(action, server)}`
     );
   }
 
-  #formatUndoCommand(action: keyof typeof remedies, node: number): string {
+  #formatUndoCommand(action: keyof typeof remedies, server: number): string {
     const dataDir = quoteForShell(this.#dataDir!);
-    return `${getProgramName()} ensemble ${remedies[action]} ${node} --data-dir ${dataDir}`;
+    return `${getProgramName()} ensemble ${remedies[action]} ${server} --data-dir ${dataDir}`;
   }
 
   /**
    * Mentions faults that the local ensemble has already, as after a run that was killed.
    *
    * @param flag Names the faults in a message.
-   * @throws {CliError} The local ensemble lacks a node that a fault needs.
+   * @throws {CliError} The local ensemble lacks a server that a fault needs.
    */
   async check(flag: string, { hosts, temporary }: Target): Promise<void> {
     const local = this.#faults.filter(({ action }) => action !== "run");
     // A run whose faults are all `run:` commands must work even if the launcher does not answer.
-    const nodes = await (local.length > 0 ? this.#fetchNodes() : this.#fetchNodes().catch(() => []));
-    for (const node of nodes) {
-      for (const [action, state] of listFaults(node)) {
-        const undoing = this.#formatUndoCommand(action, node.id);
-        writeErr(`zoon: node ${node.id} is ${state} before this run. To undo that: ${undoing}\n`);
+    const servers = await (local.length > 0 ? this.#fetchServers() : this.#fetchServers().catch(() => []));
+    for (const server of servers) {
+      for (const [action, state] of listFaults(server)) {
+        const undoing = this.#formatUndoCommand(action, server.id);
+        writeErr(`zoon: server ${server.id} is ${state} before this run. To undo that: ${undoing}\n`);
       }
     }
-    const lacking = local.find(({ subject }) => selectNodes(subject, nodes) === undefined);
-    if (lacking === undefined && (flag !== "--kill-leader" || nodes.length > 1)) return;
-    const node = describeNode((lacking ?? local[0]).subject);
+    const lacking = local.find(({ subject }) => selectServer(subject, servers) === undefined);
+    if (lacking === undefined && (flag !== "--kill-leader" || servers.length > 1)) return;
+    const server = describeSubject((lacking ?? local[0]).subject);
     if (temporary) {
       const remedy = lacking?.subject === "observer" ? "add --observers 1" : "raise --servers";
-      throw wrongUsage(`${flag} needs ${node}, which the bench's own ensemble does not have: ${remedy}`);
+      throw wrongUsage(`${flag} needs ${server}, which the bench's own ensemble does not have: ${remedy}`);
     }
     const needed = this.#dataDir === undefined
       ? `a local ensemble at ${hosts}, but none was found`
-      : `a running "zoon ensemble" with ${node} in ${this.#dataDir}`;
+      : `a running "zoon ensemble" with ${server} in ${this.#dataDir}`;
     throw failure(
       `${flag} needs ${needed}. Name its directory with --data-dir, start one with --servers 3, or use --fault run:… for other servers`,
     );
@@ -152,7 +152,7 @@ export class Faults {
 
   /** Slows the disks of all servers down for the whole run. @throws {CliError} */
   async delayFsyncs(): Promise<void> {
-    for (const { id } of await this.#fetchNodes()) await this.#sendNodeCommand("slow", id, this.#baseDelayMs);
+    for (const { id } of await this.#fetchServers()) await this.#sendAction("slow", id, this.#baseDelayMs);
   }
 
   /**
@@ -187,10 +187,10 @@ export class Faults {
 
   /** Waits until the affected servers serve again. Otherwise the next fault might break the quorum. */
   async #awaitRejoin(bench: Bench): Promise<void> {
-    const hit = this.#events.flatMap(({ node, problem }) => problem === null ? node ?? [] : []);
+    const hit = this.#events.flatMap(({ node: server, problem }) => problem === null ? server ?? [] : []);
     for (const endMs = this.#nowMs + rejoinMs; hit.length > 0 && !bench.stopped && this.#nowMs < endMs;) {
-      const nodes = await this.#fetchNodes().catch(() => []);
-      if (nodes.every(({ id, state }) => !hit.includes(id) || isServing(state))) return;
+      const servers = await this.#fetchServers().catch(() => []);
+      if (servers.every(({ id, state }) => !hit.includes(id) || isServing(state))) return;
       await Bun.sleep(100);
     }
   }
@@ -200,8 +200,8 @@ export class Faults {
    * continues without that server.
    */
   get #spans(): FaultSpan[] {
-    return this.#events.flatMap(({ fault, action, node, atMs, endedAtMs }) => {
-      if (action !== "run" && node === null) return [];
+    return this.#events.flatMap(({ fault, action, node: server, atMs, endedAtMs }) => {
+      if (action !== "run" && server === null) return [];
       const { lengthMs } = this.#faults.find(({ text }) => text === fault)!;
       const isInstant = (action === "kill" || action === "stop") && lengthMs === Infinity;
       return { fromMs: atMs, toMs: isInstant ? atMs : endedAtMs ?? Infinity };
@@ -225,16 +225,16 @@ export class Faults {
     this.#events.push(event);
     try {
       if (action === "run") return await this.#runCommand(subject, event);
-      const node = selectNodes(subject, await this.#fetchNodes(), this.#events);
-      if (node === undefined) {
-        throw new Error(`the ensemble did not have ${describeNode(subject)} at that time`);
+      const server = selectServer(subject, await this.#fetchServers(), this.#events);
+      if (server === undefined) {
+        throw new Error(`the ensemble did not have ${describeSubject(subject)} at that time`);
       }
-      Object.assign(event, { node: node.id, state: node.state, atMs: this.#nowMs });
-      await this.#sendNodeCommand(action, node.id, this.#baseDelayMs + (delayMs ?? fsyncDelayMs.default));
+      Object.assign(event, { node: server.id, state: server.state, atMs: this.#nowMs });
+      await this.#sendAction(action, server.id, this.#baseDelayMs + (delayMs ?? fsyncDelayMs.default));
       await isOverBy(Math.min(atMs + lengthMs, durationMs));
       const endedAtMs = this.#nowMs;
-      await this.#sendNodeCommand(remedies[action], node.id);
-      if (this.#baseDelayMs > 0) await this.#sendNodeCommand("slow", node.id, this.#baseDelayMs);
+      await this.#sendAction(remedies[action], server.id);
+      if (this.#baseDelayMs > 0) await this.#sendAction("slow", server.id, this.#baseDelayMs);
       event.endedAtMs = endedAtMs;
     } catch (error) {
       event.problem = (error as Error).message;
@@ -255,14 +255,14 @@ export class Faults {
     if (code !== 0) throw new Error(`the command ended with ${ending}`);
   }
 
-  async #fetchNodes(): Promise<readonly NodeView[]> {
+  async #fetchServers(): Promise<readonly LocalServerView[]> {
     if (this.#dataDir === undefined) return [];
     const reply = await askLauncher(this.#dataDir, { command: "status" });
     return reply?.kind === "status" ? reply.nodes : [];
   }
 
-  async #sendNodeCommand(command: NodeAction, node: number, delayMs?: number): Promise<void> {
-    const reply = await askLauncher(this.#dataDir!, { command, nodes: [String(node)], delayMs });
+  async #sendAction(command: ServerAction, server: number, delayMs?: number): Promise<void> {
+    const reply = await askLauncher(this.#dataDir!, { command, nodes: [String(server)], delayMs });
     if (reply?.kind !== "results") {
       throw failure(reply?.kind === "refused" ? reply.message : "the ensemble has stopped");
     }
@@ -290,15 +290,22 @@ export class Faults {
 }
 
 /** @param events Earlier faults. A role such as `follower` skips the servers that they still affect. */
-function selectNodes(subject: string, nodes: readonly NodeView[], events: readonly FaultEvent[] = []) {
-  const isHit = (id: number) => events.some(({ node, endedAtMs }) => node === id && endedAtMs === null);
-  const hasRole = ({ id, state }: NodeView) =>
+function selectServer(
+  subject: string,
+  servers: readonly LocalServerView[],
+  events: readonly FaultEvent[] = [],
+) {
+  const isHit = (id: number) =>
+    events.some(({ node: server, endedAtMs }) => server === id && endedAtMs === null);
+  const hasRole = ({ id, state }: LocalServerView) =>
     !isHit(id) && subject === (isLeading(state) ? "leader" : state);
-  return nodes.find((node) => String(node.id) === subject || hasRole(node));
+  return servers.find((server) => String(server.id) === subject || hasRole(server));
 }
 
 /** @returns The faults that currently affect a server, each with a description such as "paused". */
-function listFaults({ state, isCut, fsyncDelayMs }: NodeView): (readonly [keyof typeof remedies, string])[] {
+function listFaults(
+  { state, isCut, fsyncDelayMs }: LocalServerView,
+): (readonly [keyof typeof remedies, string])[] {
   return [
     ...state === "down" ? [["kill", state] as const] : state === "paused" ? [["pause", state] as const] : [],
     ...isCut ? [["cut", "cut off"] as const] : [],
@@ -306,6 +313,6 @@ function listFaults({ state, isCut, fsyncDelayMs }: NodeView): (readonly [keyof 
   ];
 }
 
-function describeNode(subject: string): string {
-  return /^\d/.test(subject) ? `a node ${subject}` : `${subject === "observer" ? "an" : "a"} ${subject}`;
+function describeSubject(subject: string): string {
+  return /^\d/.test(subject) ? `a server ${subject}` : `${subject === "observer" ? "an" : "a"} ${subject}`;
 }

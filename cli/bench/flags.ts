@@ -161,7 +161,7 @@ export interface Fault {
   readonly action: "kill" | "stop" | "pause" | "cut" | "slow" | "run";
   /** For `slow`: the delay added to each fsync; undefined for the default. */
   readonly delayMs?: number;
-  /** `leader`, `follower`, `observer` or the id of a node; for `run` the command. */
+  /** `leader`, `follower`, `observer` or the id of a server; for `run` the command. */
   readonly subject: string;
   /** When the fault begins, counted from the start of the measurement. */
   readonly atMs: number;
@@ -179,8 +179,8 @@ export function parseFaultFlag(text: string, earlier: readonly Fault[] = []): re
       /^(run):(\s*\S.*)@([^@+]+)$/s.exec(text) ?? [];
   if (what === undefined) {
     throw new InvalidArgumentError(
-      "Expected ACTION:NODE@TIME or ACTION:NODE@TIME+LENGTH, such as pause:leader@3s, or run:COMMAND@TIME. " +
-        "ACTION is kill, stop, pause, cut, slow, or slow=DELAY such as slow=300ms. NODE is leader, follower, observer or an id.",
+      "Expected ACTION:SERVER@TIME or ACTION:SERVER@TIME+LENGTH, such as pause:leader@3s, or run:COMMAND@TIME. " +
+        "ACTION is kill, stop, pause, cut, slow, or slow=DELAY such as slow=300ms. SERVER is leader, follower, observer or an id.",
     );
   }
   const [action, delay] = what.split(/=(.*)/);

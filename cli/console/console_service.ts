@@ -35,7 +35,7 @@ const rowsRequest = z.object({
 });
 const serverRequest = z.object({
   action: z.enum(["kill", "start", "pause", "resume", "cut", "heal"]),
-  node: z.int().min(0),
+  id: z.int().min(0),
 });
 
 export interface ConsoleServiceOptions {
@@ -242,12 +242,12 @@ export class ConsoleService {
   }
 
   /** @returns The launcher's description of the result. */
-  async #runServerAction({ action, node }: z.infer<typeof serverRequest>): Promise<string> {
+  async #runServerAction({ action, id }: z.infer<typeof serverRequest>): Promise<string> {
     const { ensembleDir, ensemble } = this.#options;
     if (ensembleDir === null) throw new RequestError(409, "These servers are not part of a local ensemble.");
     ensemble.pollFaster();
-    ensemble.addEvent("You", `asked to ${action} server ${node}`, Stage.order);
-    const reply = await askLauncher(ensembleDir, { command: action, nodes: [String(node)] });
+    ensemble.addEvent("You", `asked to ${action} server ${id}`, Stage.order);
+    const reply = await askLauncher(ensembleDir, { command: action, nodes: [String(id)] });
     if (reply === undefined) throw new RequestError(409, "The local ensemble is no longer running.");
     if (reply.kind === "refused") throw new RequestError(409, reply.message);
     const failed = reply.kind === "results" ? reply.results.find(({ done }) => !done) : undefined;

@@ -10,7 +10,7 @@ export interface ServerView {
   /** The server's address, as `host:port`. */
   readonly server: string;
   /** The server's number in the local ensemble; null if it is not part of one. */
-  readonly node: number | null;
+  readonly localId: number | null;
   /** Whether the member list has the server as a voter or an observer; null if the server is not listed. */
   readonly part: "voter" | "observer" | null;
   /**

@@ -5,7 +5,7 @@ import { askLauncher } from "../lib/servers/control_client.ts";
 import { findDigestMismatches } from "../lib/servers/digest_findings.ts";
 import { formatLocalRemedy } from "../lib/servers/local_remedy.ts";
 import { addCountTrend } from "../lib/servers/mismatch_count.ts";
-import type { NodeView } from "../lib/servers/node_view.ts";
+import type { LocalServerView } from "../lib/servers/server_view.ts";
 import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import {
   examineServer,
@@ -65,7 +65,7 @@ export class EnsembleWatch {
   #servers: readonly Watched[] = [];
   #quorum: EnsembleView["quorum"] = null;
   readonly #happenings = new Happenings();
-  #nodes: ReadonlyMap<string, NodeView> = new Map();
+  #localServers: ReadonlyMap<string, LocalServerView> = new Map();
   #watchfulUntilMs = 0;
   /** Incremented on each start, so that the loops of an earlier start exit. */
   #round = 0;
@@ -97,12 +97,12 @@ export class EnsembleWatch {
   view(sinceMs: number): Omit<EnsembleView, "probes"> {
     return {
       servers: this.#servers.map(({ view, samples, part }) => {
-        const node = this.#nodes.get(view.server);
+        const local = this.#localServers.get(view.server);
         return {
           ...view,
           part,
-          node: node?.id ?? null,
-          isCut: node?.isCut === true,
+          localId: local?.id ?? null,
+          isCut: local?.isCut === true,
           samples: samples.filter(({ atMs }) => atMs > sinceMs),
         };
       }),
@@ -195,7 +195,7 @@ export class EnsembleWatch {
       const state = this.#readLauncherState(name) ?? stateOf(now);
       const localRemedy = this.#ensembleDir === null || now.problem !== undefined
         ? undefined
-        : formatLocalRemedy(this.#ensembleDir, [...this.#nodes.values()]);
+        : formatLocalRemedy(this.#ensembleDir, [...this.#localServers.values()]);
       const problem = findServerProblem({ ...now, localRemedy }, all);
       server.last = undefined;
       return this.#recordView(
@@ -279,20 +279,20 @@ export class EnsembleWatch {
 
   async #fetchLauncherStatus(ensembleDir: string): Promise<void> {
     const reply = await askLauncher(ensembleDir, { command: "status" }).catch(() => undefined);
-    const nodes = reply?.kind === "status" ? reply.nodes : [];
-    this.#nodes = new Map(nodes.map((node) => [node.client, node]));
+    const local = reply?.kind === "status" ? reply.nodes : [];
+    this.#localServers = new Map(local.map((each) => [each.client, each]));
   }
 
   /** States that only the launcher knows: the process is paused, does not run, or does not listen yet. */
   #readLauncherState(server: string): string | null {
-    const state = this.#nodes.get(server)?.state;
+    const state = this.#localServers.get(server)?.state;
     return state === "paused" || state === "down" || state === "starting" ? state : null;
   }
 }
 
 const nothingKnown: ServerView = {
   server: "",
-  node: null,
+  localId: null,
   part: null,
   state: "not asked yet",
   isCut: false,

@@ -2,8 +2,8 @@
  * Where the console finds the servers, the launcher of a local ensemble, and the logs that hold the history.
  */
 import { askLauncher } from "../lib/servers/control_client.ts";
-import { nodePaths } from "../lib/servers/ensemble_directory.ts";
-import { findLeaderId, isServing } from "../lib/servers/node_view.ts";
+import { serverPaths } from "../lib/servers/ensemble_directory.ts";
+import { findLeaderId, isServing } from "../lib/servers/server_view.ts";
 import { chooseTarget } from "../lib/kit/connect/target.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { readEnsemble } from "../lib/kit/running_ensemble.ts";
@@ -39,9 +39,9 @@ export function createFileFinder(
   return async () => {
     const reply = await askLauncher(ensembleDir, { command: "status" }).catch(() => undefined);
     if (reply?.kind !== "status") return null;
-    const node = findLeaderId(reply.nodes) ?? reply.nodes.find(({ state }) => isServing(state))?.id;
-    if (node === undefined) return null;
-    const { data } = nodePaths(ensembleDir, node);
+    const server = findLeaderId(reply.nodes) ?? reply.nodes.find(({ state }) => isServing(state))?.id;
+    if (server === undefined) return null;
+    const { data } = serverPaths(ensembleDir, server);
     return { logs: data, snapshots: data };
   };
 }

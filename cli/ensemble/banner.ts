@@ -51,7 +51,7 @@ export function formatBanner(
     ...consoleUrl === undefined ? [] : [`Console  ${consoleUrl}`],
     `Data     ${dataDir}`,
     "",
-    "Ctrl-C stops all nodes. In another terminal, in any directory, try:",
+    "Ctrl-C stops all servers. In another terminal, in any directory, try:",
     ...commands.flatMap((command) => wrapCode(`  ${zoon} ${command}`, width, "sh")),
   ];
 }

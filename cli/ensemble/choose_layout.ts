@@ -44,7 +44,7 @@ function chooseNewSize(voters: number | undefined, observers: number | undefined
   return { voters: voters ?? defaultVoters, observers: observers ?? 0 };
 }
 
-/** Chooses nodes and ports. @throws {CliError} If ports are busy. */
+/** Chooses servers and ports. @throws {CliError} If ports are busy. */
 export async function chooseLayout(
   before: Layout | undefined,
   voters: number | undefined,

@@ -9,12 +9,12 @@ import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import type * as Orders from "../lib/servers/ensemble_orders.ts";
 import {
   delayHelp,
-  type NodeAction,
-  nodeActionNames,
-  nodeActions,
   runningDataDirHelp,
+  type ServerAction,
+  serverActionNames,
+  serverActions,
   undoneStates,
-} from "../lib/servers/node_actions.ts";
+} from "../lib/servers/server_actions.ts";
 import type { ServersAnswer } from "../lib/servers/servers_answer.ts";
 import { basePortMax, observersMax, votersMax } from "../lib/servers/ensemble_limits.ts";
 
@@ -82,7 +82,11 @@ class EnsembleCommandLine extends Command {
 /** `zoon ensemble [N]`, and the commands for a running ensemble. */
 export function defineEnsembleCommand() {
   const line = new EnsembleCommandLine("ensemble");
-  const commands = [defineEnsembleStatus(), ...nodeActionNames.map(defineNodeCommand), defineEnsembleDown()];
+  const commands = [
+    defineEnsembleStatus(),
+    ...serverActionNames.map(defineActionCommand),
+    defineEnsembleDown(),
+  ];
   for (const command of commands) line.addCommand(command);
   return line
     .description("Run a local ensemble, and kill or pause its servers.")
@@ -133,8 +137,8 @@ function defineEnsembleStatus() {
     .action((flags) => runControlCommand(flags, ({ showEnsemble }, dataDir) => showEnsemble(dataDir)));
 }
 
-function defineNodeCommand(action: NodeAction) {
-  const { about, example } = nodeActions[action];
+function defineActionCommand(action: ServerAction) {
+  const { about, example } = serverActions[action];
   const state = undoneStates[action];
   const command = defineControlCommand(action, about, `${action} ${example}`).argument(
     (state === undefined ? "<id...>" : "[id...]") as "[id...]",
@@ -143,10 +147,10 @@ function defineNodeCommand(action: NodeAction) {
   if (action === "slow") {
     command.option("--delay <time>", delayHelp, createMillisecondsParser(fsyncDelayMs.max));
   }
-  return command.action((nodes, flags: OrderFlags) =>
+  return command.action((servers, flags: OrderFlags) =>
     runControlCommand(
       flags,
-      ({ runNodeAction: orderNodes }, dataDir) => orderNodes(dataDir, action, nodes, flags.delay),
+      ({ runServerAction }, dataDir) => runServerAction(dataDir, action, servers, flags.delay),
     )
   );
 }

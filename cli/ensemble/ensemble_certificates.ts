@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseProperties } from "../../src/quorum/properties.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
-import type { Setting } from "../lib/servers/node_config.ts";
+import type { Setting } from "../lib/servers/server_zoo_cfg.ts";
 
 /** Name of the certificates' directory inside the ensemble's directory. */
 const certificatesName = "certificates";
@@ -39,7 +39,7 @@ export function buildTlsSettings(directory: string): Setting[] {
 /**
  * Reads which certificates an existing ensemble uses.
  *
- * @param config A node's zoo.cfg.
+ * @param config A server's zoo.cfg.
  * @returns The keys that name them, with their paths now, as the directory may have been moved; none if it
  *   was made without TLS.
  */

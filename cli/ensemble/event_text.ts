@@ -3,8 +3,8 @@ import { showText } from "../lib/kit/text/show.ts";
 import { type Paint, plain } from "../lib/kit/text/style.ts";
 import type { LauncherEvent } from "./launcher_event.ts";
 import { connectionString, describeEnsembleSize } from "../lib/servers/layout.ts";
-import { formatLayoutTable, stateStyles } from "../lib/servers/node_table.ts";
-import type { NodeView } from "../lib/servers/node_view.ts";
+import { formatLayoutTable, stateStyles } from "../lib/servers/server_table.ts";
+import type { LocalServerView } from "../lib/servers/server_view.ts";
 
 /** @returns Example commands for a new user. */
 export type Hints = (leader: number) => readonly string[];
@@ -27,8 +27,8 @@ export function formatEventLines(event: LauncherEvent, options: EventTextOptions
         `${describeEnsembleSize(event.layout)}; clients connect to ${connectionString(event.layout)}`,
         "",
       ];
-    case "node":
-      return [`${time} ${formatNodeState(event.node, paint)}`];
+    case "server":
+      return [`${time} ${formatServerState(event.server, paint)}`];
     case "election":
       return [`${time} ${describeElection(event)}`];
     case "ready": {
@@ -38,14 +38,14 @@ export function formatEventLines(event: LauncherEvent, options: EventTextOptions
     case "notice":
       return event.message.split("\n").map((line) => `${time} ${line}`);
     case "stopping":
-      return [`${time} stopping all nodes: ${event.reason}`];
+      return [`${time} stopping all servers: ${event.reason}`];
     case "stopped":
-      return [`${time} all nodes are down`];
+      return [`${time} all servers are down`];
   }
 }
 
-function formatNodeState({ id, state, reason, zxid }: NodeView, paint: Paint): string {
-  const name = `node ${id} ${paint(stateStyles[state], state)}`;
+function formatServerState({ id, state, reason, zxid }: LocalServerView, paint: Paint): string {
+  const name = `server ${id} ${paint(stateStyles[state], state)}`;
   if (state === "down") return reason === null ? name : `${name}: ${showText(reason)}`;
   const told = state === "leader" || state === "standalone" || state === "follower" || state === "observer";
   return told && zxid !== null ? `${name} at zxid ${zxid}` : name;

@@ -2,28 +2,28 @@ import { existsSync } from "node:fs";
 import { readElection } from "../../src/admin/election_text.ts";
 import { fsyncDelayMs } from "../../src/local_ensemble/fsync_delay.ts";
 import { LocalEnsemble } from "../../src/local_ensemble/local_ensemble.ts";
-import type { ControlReply, ControlRequest, NodeResult } from "../lib/servers/control_protocol.ts";
-import { type NodeAction, undoneStates } from "../lib/servers/node_actions.ts";
-import { nodePaths } from "../lib/servers/ensemble_directory.ts";
+import type { ActionResult, ControlReply, ControlRequest } from "../lib/servers/control_protocol.ts";
+import { type ServerAction, undoneStates } from "../lib/servers/server_actions.ts";
+import { serverPaths } from "../lib/servers/ensemble_directory.ts";
 import type { Display } from "./launcher_event.ts";
-import { connectionString, type Layout, type NodePlan } from "../lib/servers/layout.ts";
+import { connectionString, type Layout, type PlannedServer } from "../lib/servers/layout.ts";
 import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { Monitor } from "./monitor.ts";
-import { Node } from "./node.ts";
+import { ServerProcess } from "./server_process.ts";
 import { describeBusyPort, findBusyPorts } from "./ports.ts";
-import { findLeaderId, isServing, type NodeView } from "../lib/servers/node_view.ts";
+import { findLeaderId, isServing, type LocalServerView } from "../lib/servers/server_view.ts";
 import { parseEpoch, parseMntrFigures } from "../lib/servers/server_report.ts";
-import { chooseNodes } from "./choose_nodes.ts";
+import { findNamedServers } from "./named_servers.ts";
 
 /**
- * The ensemble counts as ready this long after it has a leader, even if some nodes do not follow yet, in ms.
+ * The ensemble is ready this long after it has a leader, even if some servers do not follow yet, in ms.
  */
 const stragglersMs = 2_000;
-/** The longest time that `start` waits for the node to serve clients, in ms. */
+/** The longest time that `start` waits for the server to serve clients, in ms. */
 const startWatchMs = 5_000;
 /** Time after startup at which the user is told that there is still no leader, in ms. */
 const noLeaderNoticeMs = 15_000;
-/** How long to wait for a node to stop, in ms. When the whole ensemble stops, slower nodes are killed. */
+/** How long to wait for a server to stop, in ms. When the whole ensemble stops, slower servers are killed. */
 const stopMaxMs = 10_000;
 
 export interface LauncherOptions {
@@ -33,14 +33,14 @@ export interface LauncherOptions {
   /** The command that starts this program. */
   readonly command: readonly string[];
   readonly display: Display;
-  /** Called before each start of a node, since the user may have removed its directory. */
-  writeMissingFiles(node: NodePlan): void;
+  /** Called before each start of a server, since the user may have removed its directory. */
+  writeMissingFiles(server: PlannedServer): void;
 }
 
 /** Reports what a {@linkcode LocalEnsemble} does, and carries out commands from other terminals. */
 export class Launcher {
   readonly #options: LauncherOptions;
-  readonly #ensemble: LocalEnsemble<Node>;
+  readonly #ensemble: LocalEnsemble<ServerProcess>;
   readonly #monitor: Monitor;
   readonly #done = Promise.withResolvers<"stopped" | "failed">();
   /** Callbacks that run after every change, until they return true. */
@@ -49,25 +49,25 @@ export class Launcher {
   /** The latest epoch whose election details have been requested from the leader. */
   #explainedEpoch = 0;
   #ready = false;
-  /** True once a command for a node has been carried out. */
+  /** True once a command for a server has been carried out. */
   #ordered = false;
   #stopping: Promise<void> | undefined;
 
   constructor(options: LauncherOptions) {
     this.#options = options;
     const { layout, dataDir, command } = options;
-    const nodes = layout.nodes.map((plan) =>
-      new Node(plan, nodePaths(dataDir, plan.id), command, {
+    const servers = layout.nodes.map((plan) =>
+      new ServerProcess(plan, serverPaths(dataDir, plan.id), command, {
         onStart: () => options.writeMissingFiles(plan),
         onReady: () => this.#monitor.checkNow(plan.id),
         onEnd: (reason) => this.#monitor.onProcessEnd(plan.id, reason),
       })
     );
-    this.#ensemble = new LocalEnsemble(nodes, { dir: dataDir });
-    this.#monitor = new Monitor(nodes, (node, before) => this.#onChange(node, before));
+    this.#ensemble = new LocalEnsemble(servers, { dir: dataDir });
+    this.#monitor = new Monitor(servers, (server, before) => this.#onChange(server, before));
   }
 
-  /** Resolves once all nodes are down: "stopped" as asked, or "failed" if none of them came up. */
+  /** Resolves once all servers are down: "stopped" as asked, or "failed" if none of them came up. */
   get done(): Promise<"stopped" | "failed"> {
     return this.#done.promise;
   }
@@ -75,11 +75,11 @@ export class Launcher {
   start(): void {
     const { display, layout, dataDir } = this.#options;
     display.reportEvent({ event: "ensemble", layout, dataDir });
-    for (const node of this.#ensemble.members) this.#start(node);
+    for (const server of this.#ensemble.members) this.#start(server);
     setTimeout(() => this.#reportNoLeader(), noLeaderNoticeMs).unref();
   }
 
-  /** Stops all nodes. Later commands are refused. */
+  /** Stops all servers. Later commands are refused. */
   stop(reason: string): Promise<void> {
     return this.#stopping ??= this.#stopAll(reason);
   }
@@ -103,7 +103,7 @@ export class Launcher {
         await this.stop("zoon ensemble down");
         return { kind: "down" };
       default: {
-        const chosen = this.#chooseTargetNodes(request.command, request.nodes);
+        const chosen = this.#chooseTargetServers(request.command, request.nodes);
         if (typeof chosen === "string") return { kind: "refused", message: chosen };
         if (this.#stopping !== undefined) {
           return { kind: "refused", message: "the ensemble is being stopped" };
@@ -118,79 +118,79 @@ export class Launcher {
     }
   }
 
-  /** @returns The ids of the nodes, or why there are none. */
-  #chooseTargetNodes(action: NodeAction, words: readonly string[]): readonly number[] | string {
+  /** @returns The ids of the servers, or why there are none. */
+  #chooseTargetServers(action: ServerAction, words: readonly string[]): readonly number[] | string {
     const state = undoneStates[action];
-    if (words.length > 0 || state === undefined) return chooseNodes(words, this.#monitor.views);
+    if (words.length > 0 || state === undefined) return findNamedServers(words, this.#monitor.views);
     const ids = this.#ensemble.ids.filter((id) =>
       explainWhyNotPossible(action, this.#ensemble.member(id), this.#viewOf(id)) === undefined
     );
-    return ids.length > 0 ? ids : `no node is ${state}`;
+    return ids.length > 0 ? ids : `no server is ${state}`;
   }
 
-  async #runAction(action: NodeAction, id: number, delayMs = fsyncDelayMs.default): Promise<NodeResult> {
-    const node = this.#ensemble.member(id);
-    const refusal = explainWhyNotPossible(action, node, this.#viewOf(id));
+  async #runAction(action: ServerAction, id: number, delayMs = fsyncDelayMs.default): Promise<ActionResult> {
+    const server = this.#ensemble.member(id);
+    const refusal = explainWhyNotPossible(action, server, this.#viewOf(id));
     if (refusal !== undefined) return { node: id, done: false, message: refusal };
     this.#ordered = true;
     switch (action) {
       case "kill":
-        await node.end();
-        return { node: id, done: true, message: `node ${id} is killed` };
+        await server.end();
+        return { node: id, done: true, message: `server ${id} is killed` };
       case "stop":
-        if (await awaitWithTimeout(node.end("SIGTERM").then(() => true), stopMaxMs)) {
-          return { node: id, done: true, message: `node ${id} is stopped` };
+        if (await awaitWithTimeout(server.end("SIGTERM").then(() => true), stopMaxMs)) {
+          return { node: id, done: true, message: `server ${id} is stopped` };
         }
         return {
           node: id,
           done: false,
-          message: `node ${id} has not stopped within ${stopMaxMs / 1000} s; use kill to force it`,
+          message: `server ${id} has not stopped within ${stopMaxMs / 1000} s; use kill to force it`,
         };
       case "pause":
-        node.pause();
+        server.pause();
         this.#monitor.checkNow(id);
-        if (!node.isPaused) return { node: id, done: false, message: `node ${id} cannot be paused` };
-        return { node: id, done: true, message: `node ${id} is paused` };
+        if (!server.isPaused) return { node: id, done: false, message: `server ${id} cannot be paused` };
+        return { node: id, done: true, message: `server ${id} is paused` };
       case "resume":
-        node.resume();
+        server.resume();
         this.#monitor.checkNow(id);
-        return { node: id, done: true, message: `node ${id} is resumed` };
+        return { node: id, done: true, message: `server ${id} is resumed` };
       case "cut":
       case "heal":
-        node.setCut(action === "cut");
+        server.setCut(action === "cut");
         this.#monitor.checkNow(id);
         return {
           node: id,
           done: true,
-          message: `node ${id} ${action === "cut" ? "is cut off from" : "is reconnected to"} the others`,
+          message: `server ${id} ${action === "cut" ? "is cut off from" : "is reconnected to"} the others`,
         };
       case "slow":
       case "fast": {
-        node.delayFsyncs(action === "slow" ? delayMs : 0);
+        server.delayFsyncs(action === "slow" ? delayMs : 0);
         this.#monitor.checkNow(id);
         const disk = action === "slow"
           ? `a slow disk: each fsync takes ${delayMs} ms longer`
           : "its normal disk again";
-        return { node: id, done: true, message: `node ${id} has ${disk}` };
+        return { node: id, done: true, message: `server ${id} has ${disk}` };
       }
       case "start": {
-        // The monitor would mistake any other process on this port for the node.
+        // The monitor would mistake any other process on this port for the server.
         const { layout } = this.#options;
         const [busy] = await findBusyPorts({
           ...layout,
           nodes: layout.nodes.filter((plan) => plan.id === id),
         });
         if (busy !== undefined) {
-          return { node: id, done: false, message: `node ${id} cannot start: ${describeBusyPort(busy)}` };
+          return { node: id, done: false, message: `server ${id} cannot start: ${describeBusyPort(busy)}` };
         }
         const late = this.#stopping === undefined
-          ? explainWhyNotPossible(action, node, this.#viewOf(id))
+          ? explainWhyNotPossible(action, server, this.#viewOf(id))
           : "the ensemble is being stopped";
         if (late !== undefined) return { node: id, done: false, message: late };
-        const isEmpty = !existsSync(nodePaths(this.#options.dataDir, id).data);
-        this.#start(node);
+        const isEmpty = !existsSync(serverPaths(this.#options.dataDir, id).data);
+        this.#start(server);
         await this.#waitUntil(
-          () => isServing(this.#viewOf(id).state) || node.pid === undefined,
+          () => isServing(this.#viewOf(id).state) || server.pid === undefined,
           startWatchMs,
         );
         const result = makeStartResult(this.#viewOf(id));
@@ -203,19 +203,19 @@ export class Launcher {
     }
   }
 
-  #start(node: Node): void {
-    node.start();
-    this.#monitor.checkNow(node.id);
+  #start(server: ServerProcess): void {
+    server.start();
+    this.#monitor.checkNow(server.id);
   }
 
-  #viewOf(id: number): NodeView {
+  #viewOf(id: number): LocalServerView {
     return this.#monitor.viewOf(id)!;
   }
 
-  #onChange(node: NodeView, before: NodeView): void {
+  #onChange(server: LocalServerView, before: LocalServerView): void {
     const { display } = this.#options;
-    if (node.state !== before.state) display.reportEvent({ event: "node", node });
-    if (node.state === "leader") void this.#reportElection(node.id, parseEpoch(node.zxid!));
+    if (server.state !== before.state) display.reportEvent({ event: "server", server });
+    if (server.state === "leader") void this.#reportElection(server.id, parseEpoch(server.zxid!));
     display.show?.(this.#monitor.views);
     for (const check of this.#waiting) if (check()) this.#waiting.delete(check);
     if (!this.#ready && this.#stopping === undefined) this.#reportIfReady();
@@ -231,11 +231,11 @@ export class Launcher {
 
   #reportIfReady(): void {
     const views = this.#monitor.views;
-    // If all nodes are down and no command stopped them, they all failed.
+    // If all servers are down and no command stopped them, they all failed.
     if (!this.#ordered && views.every(({ state }) => state === "down")) {
       this.#options.display.reportEvent({
         event: "notice",
-        message: "all nodes exited during startup",
+        message: "all servers exited during startup",
       });
       this.#done.resolve("failed");
       return;
@@ -263,8 +263,8 @@ export class Launcher {
 
   #reportNoLeader(): void {
     if (this.#ready || this.#stopping !== undefined) return;
-    const states = this.#monitor.views.map(({ id, state }) => `node ${id} ${state}`).join(", ");
-    const message = `no leader yet: ${states}. Their logs are ${this.#options.dataDir}/<node>/zoon.log`;
+    const states = this.#monitor.views.map(({ id, state }) => `server ${id} ${state}`).join(", ");
+    const message = `no leader yet: ${states}. Their logs are ${this.#options.dataDir}/<server>/zoon.log`;
     this.#options.display.reportEvent({ event: "notice", message });
   }
 
@@ -297,43 +297,45 @@ export class Launcher {
 
 /** @returns Why a command cannot be carried out now; undefined if it can. */
 function explainWhyNotPossible(
-  action: NodeAction,
-  node: Node,
-  { state }: NodeView,
+  action: ServerAction,
+  server: ServerProcess,
+  { state }: LocalServerView,
 ): string | undefined {
-  const { id, pid, isPaused, isCut } = node;
-  const isSlow = node.fsyncDelayMs > 0;
+  const { id, pid, isPaused, isCut } = server;
+  const isSlow = server.fsyncDelayMs > 0;
   if (pid === undefined) {
-    return action === "start" ? undefined : `node ${id} is down: use start to bring it back`;
+    return action === "start" ? undefined : `server ${id} is down: use start to bring it back`;
   }
   switch (action) {
     case "start":
       return isPaused
-        ? `node ${id} is paused: use resume to unpause it`
-        : `node ${id} is already running (${state}, process ${pid})`;
+        ? `server ${id} is paused: use resume to unpause it`
+        : `server ${id} is already running (${state}, process ${pid})`;
     case "pause":
-      return isPaused ? `node ${id} is already paused` : undefined;
+      return isPaused ? `server ${id} is already paused` : undefined;
     case "resume":
-      return isPaused ? undefined : `node ${id} is not paused`;
+      return isPaused ? undefined : `server ${id} is not paused`;
     case "cut":
-      return isCut ? `node ${id} is already cut off` : undefined;
+      return isCut ? `server ${id} is already cut off` : undefined;
     case "heal":
       return isCut
         ? undefined
-        : `node ${id} is not cut off${isSlow ? "; use fast to restore its disk speed" : ""}`;
+        : `server ${id} is not cut off${isSlow ? "; use fast to restore its disk speed" : ""}`;
     case "slow":
-      return node.waitsForDisk
+      return server.waitsForDisk
         ? undefined
-        : `node ${id} has forceSync=no, so its writes do not wait for the disk: start the ensemble with --set forceSync=yes`;
+        : `server ${id} has forceSync=no, so its writes do not wait for the disk: start the ensemble with --set forceSync=yes`;
     case "fast":
-      return isSlow ? undefined : `node ${id} does not have a slow disk`;
+      return isSlow ? undefined : `server ${id} does not have a slow disk`;
     default:
       return undefined;
   }
 }
 
-function makeStartResult({ id, state, reason, log }: NodeView): NodeResult {
-  if (state === "down") return { node: id, done: false, message: `node ${id} ${reason}; its log is ${log}` };
-  if (isServing(state)) return { node: id, done: true, message: `node ${id} is started: ${state}` };
-  return { node: id, done: true, message: `node ${id} is started, but is still ${state}` };
+function makeStartResult({ id, state, reason, log }: LocalServerView): ActionResult {
+  if (state === "down") {
+    return { node: id, done: false, message: `server ${id} ${reason}; its log is ${log}` };
+  }
+  if (isServing(state)) return { node: id, done: true, message: `server ${id} is started: ${state}` };
+  return { node: id, done: true, message: `server ${id} is started, but is still ${state}` };
 }

@@ -1,18 +1,18 @@
 import type { ElectionStatus } from "../../src/admin/status_view.ts";
 import type { Layout } from "../lib/servers/layout.ts";
-import type { NodeView } from "../lib/servers/node_view.ts";
+import type { LocalServerView } from "../lib/servers/server_view.ts";
 
 export type LauncherEvent =
-  /** The launcher is about to start the nodes. */
+  /** The launcher is about to start the servers. */
   | { readonly event: "ensemble"; readonly layout: Layout; readonly dataDir: string }
-  /** The state of a node has changed. */
-  | { readonly event: "node"; readonly node: NodeView }
+  /** The state of a server has changed. */
+  | { readonly event: "server"; readonly server: LocalServerView }
   | { readonly event: "election"; readonly epoch: number } & ElectionStatus
   /** Emitted once, when the ensemble is ready for clients. */
   | {
     readonly event: "ready";
     readonly connectionString: string;
-    /** Id of the leader, or of the only node. */
+    /** Id of the leader, or of the only server. */
     readonly leader: number;
     readonly dataDir: string;
     /** Time since the launcher's process began. */
@@ -20,13 +20,13 @@ export type LauncherEvent =
   }
   /** An informational message for the user. */
   | { readonly event: "notice"; readonly message: string }
-  /** All nodes are about to stop. `reason` is the name of a signal, or a command. */
+  /** All servers are about to stop. `reason` is the name of a signal, or a command. */
   | { readonly event: "stopping"; readonly reason: string }
   | { readonly event: "stopped" };
 
-/** Presents the launcher's events and the nodes' states to the user. */
+/** Presents the launcher's events and the servers' states to the user. */
 export interface Display {
   reportEvent(event: LauncherEvent): void;
-  /** Receives the current state of all nodes. Called whenever it changes. */
-  show?(nodes: readonly NodeView[]): void;
+  /** Receives the current state of all servers. Called whenever it changes. */
+  show?(servers: readonly LocalServerView[]): void;
 }

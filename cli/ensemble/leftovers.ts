@@ -1,31 +1,31 @@
 import { rmSync } from "node:fs";
 import { readPid } from "../lib/kit/running_ensemble.ts";
-import { nodePaths } from "../lib/servers/ensemble_directory.ts";
+import { serverPaths } from "../lib/servers/ensemble_directory.ts";
 import type { Layout } from "../lib/servers/layout.ts";
-import { isNodeProcess } from "./process_table.ts";
+import { isServerProcess } from "./process_table.ts";
 
-/** How long to wait for an orphaned node to exit, in ms: first on its own, then after a signal. */
+/** How long to wait for an orphaned server to exit, in ms: first on its own, then after a signal. */
 const leaveMs = 2_000;
 const stopMs = 5_000;
 const checkMs = 20;
 
 /**
- * Stops nodes that are left from a run whose launcher was killed. Most stop by themselves; those that are
- * paused or hang do not. A process counts as a node only if that node's zoo.cfg is on its command line.
+ * Stops servers that are left from a run whose launcher was killed. Most stop by themselves; those that are
+ * paused or hang do not. A process counts as a server only if that server's zoo.cfg is on its command line.
  *
- * @returns A message for each node that was still running.
+ * @returns A message for each server that was still running.
  */
-export async function stopOrphanedNodes(directory: string, layout: Layout): Promise<string[]> {
+export async function stopOrphanedServers(directory: string, layout: Layout): Promise<string[]> {
   const ended = await Promise.all(layout.nodes.map(async ({ id }) => {
-    const { config, pidFile } = nodePaths(directory, id);
+    const { config, pidFile } = serverPaths(directory, id);
     const pid = readPid(pidFile);
     if (pid === undefined) return [];
-    const isThere = () => isNodeProcess(pid, config);
+    const isThere = () => isServerProcess(pid, config);
     const there = isThere();
     if (there) await terminateProcess(pid, isThere);
     rmSync(pidFile, { force: true });
     return there
-      ? [`node ${id} was still running from an earlier start (process ${pid}) and was stopped`]
+      ? [`server ${id} was still running from an earlier start (process ${pid}) and was stopped`]
       : [];
   }));
   return ended.flat();

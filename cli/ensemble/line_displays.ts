@@ -24,12 +24,11 @@ function eventToJson(event: LauncherEvent): object {
   switch (event.event) {
     case "ensemble": {
       const { layout, dataDir } = event;
-      const { nodes } = layout;
-      return { event: event.event, connectionString: connectionString(layout), dataDir, nodes };
+      return { event: event.event, connectionString: connectionString(layout), dataDir, nodes: layout.nodes };
     }
-    case "node": {
-      const { id, state, reason, pid, zxid, client } = event.node;
-      return { event: event.event, node: id, state, reason, pid, zxid, client };
+    case "server": {
+      const { id, state, reason, pid, zxid, client } = event.server;
+      return { event: "node", node: id, state, reason, pid, zxid, client };
     }
     default:
       return event;

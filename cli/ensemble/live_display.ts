@@ -3,8 +3,8 @@ import { wrapIndented } from "../lib/kit/text/wrap_text.ts";
 import { type Banner, formatBanner } from "./banner.ts";
 import { formatEventLines } from "./event_text.ts";
 import type { Display, LauncherEvent } from "./launcher_event.ts";
-import { formatNodeTable } from "../lib/servers/node_table.ts";
-import type { NodeView } from "../lib/servers/node_view.ts";
+import { formatServerTable } from "../lib/servers/server_table.ts";
+import type { LocalServerView } from "../lib/servers/server_view.ts";
 
 /** A terminal that shows a live table. */
 export interface Terminal {
@@ -14,7 +14,7 @@ export interface Terminal {
 }
 
 /**
- * Shows a table of the nodes that is updated in place, and above it a line for each event. A terminal with
+ * Shows a table of the servers that is updated in place, and above it a line for each event. A terminal with
  * too few rows shows only the lines.
  */
 export class LiveDisplay implements Display {
@@ -23,7 +23,7 @@ export class LiveDisplay implements Display {
   readonly #banner: Banner;
   readonly #wallMs: () => number;
   #isReady = false;
-  #nodes: readonly NodeView[] = [];
+  #servers: readonly LocalServerView[] = [];
   /** The table on the screen, and the widths of its lines. */
   #drawn: readonly string[] = [];
   #drawnWidths: readonly number[] = [];
@@ -46,14 +46,14 @@ export class LiveDisplay implements Display {
     }
     // The table shows the progress of the start. Event lines would push the banner off the screen.
     const isStart = event.event === "ensemble" ||
-      (event.event === "node" && !this.#isReady && event.node.state !== "down");
+      (event.event === "server" && !this.#isReady && event.server.state !== "down");
     if (isStart) return;
     const lines = formatEventLines(event, { ...options, wallMs: this.#wallMs() });
     this.#redraw(lines.flatMap((line) => wrapIndented(line, options.width)));
   }
 
-  show(nodes: readonly NodeView[]): void {
-    this.#nodes = nodes;
+  show(servers: readonly LocalServerView[]): void {
+    this.#servers = servers;
     const lines = this.#formatTableLines();
     const same = lines.length === this.#drawn.length && lines.every((line, at) => line === this.#drawn[at]);
     if (!same) this.#redraw([]);
@@ -78,10 +78,10 @@ export class LiveDisplay implements Display {
   }
 
   #formatTableLines(): readonly string[] {
-    if (this.#nodes.length === 0) return [];
+    if (this.#servers.length === 0) return [];
     const { columns, rows } = this.#terminal;
     // The last column stays free, as some terminals wrap a line that fills it.
-    const lines = ["", ...formatNodeTable(this.#nodes, { width: columns - 1, paint: this.#paint })];
+    const lines = ["", ...formatServerTable(this.#servers, { width: columns - 1, paint: this.#paint })];
     return lines.length < rows ? lines : [];
   }
 }

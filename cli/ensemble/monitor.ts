@@ -1,16 +1,16 @@
 import { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import { parseSrvrAnswer, type ServerFinding } from "../lib/servers/server_report.ts";
-import type { Node } from "./node.ts";
-import { isServing, type NodeView, toNodeState } from "../lib/servers/node_view.ts";
+import type { ServerProcess } from "./server_process.ts";
+import { isServing, type LocalServerView, toServerState } from "../lib/servers/server_view.ts";
 import { readRssBytes } from "./process_table.ts";
 
-/** A node that does not answer within this many ms is reported as silent. */
+/** A server that does not answer within this many ms is reported as silent. */
 const answerTimeoutMs = 2_000;
 /** Poll intervals in ms: a short one while states are changing, and a long one otherwise. */
 const busyMs = 50;
 const quietMs = 1_000;
 /**
- * Nodes are polled at the short interval for at most this long after a change, in ms. Elections are over by
+ * Servers are polled at the short interval for at most this long after a change, in ms. Elections are over by
  * then.
  */
 const watchfulMs = 10_000;
@@ -19,7 +19,7 @@ const watchfulMs = 10_000;
 export interface MonitorHost {
   /** Monotonic time in ms. */
   now(): number;
-  ask(node: Node): Promise<ServerFinding>;
+  ask(server: ServerProcess): Promise<ServerFinding>;
   rssBytes(pid: number): number | null;
   /** Calls `fire` after `delayMs`. @returns A function that cancels the timer. */
   setTimer(delayMs: number, fire: () => void): () => void;
@@ -28,8 +28,8 @@ export interface MonitorHost {
 /** The real clock, network and processes. */
 const systemMonitorHost: MonitorHost = {
   now: () => performance.now(),
-  // Without TLS, whatever the environment says: the nodes always accept that.
-  ask: async (node) => parseSrvrAnswer(await sendFourLetterWord(node, "srvr", answerTimeoutMs, null)),
+  // Without TLS, whatever the environment says: the servers always accept that.
+  ask: async (server) => parseSrvrAnswer(await sendFourLetterWord(server, "srvr", answerTimeoutMs, null)),
   rssBytes: readRssBytes,
   setTimer(delayMs, fire) {
     const timer = setTimeout(fire, delayMs);
@@ -38,38 +38,38 @@ const systemMonitorHost: MonitorHost = {
 };
 
 interface Watched {
-  readonly server: Node;
-  view: NodeView;
+  readonly child: ServerProcess;
+  view: LocalServerView;
   /** The poll in progress. */
   asking: Promise<void> | undefined;
-  /** True if the node did not answer the last poll. */
+  /** True if the server did not answer the last poll. */
   missedPoll: boolean;
   /** Time of the next poll, in monotonic ms. */
   askAgainAt: number;
 }
 
 /**
- * Keeps the state of all nodes up to date: polls those that run, and is told when a process starts or ends.
+ * Keeps the state of all servers up to date: polls those that run, and is told when a process starts or ends.
  */
 export class Monitor {
-  readonly #nodes: readonly Watched[];
+  readonly #servers: readonly Watched[];
   readonly #host: MonitorHost;
-  readonly #onChange: (node: NodeView, before: NodeView) => void;
+  readonly #onChange: (server: LocalServerView, before: LocalServerView) => void;
   #changedAt: number;
   #cancelTimer: (() => void) | undefined;
   #ended = false;
 
-  /** @param onChange Called when the state or a figure of a node has changed. */
+  /** @param onChange Called when the state or a figure of a server has changed. */
   constructor(
-    nodes: readonly Node[],
-    onChange: (node: NodeView, before: NodeView) => void,
+    servers: readonly ServerProcess[],
+    onChange: (server: LocalServerView, before: LocalServerView) => void,
     host: MonitorHost = systemMonitorHost,
   ) {
     this.#host = host;
     this.#onChange = onChange;
     this.#changedAt = host.now();
-    this.#nodes = nodes.map((server) => ({
-      server,
+    this.#servers = servers.map((server) => ({
+      child: server,
       view: createInitialView(server),
       asking: undefined,
       missedPoll: false,
@@ -77,39 +77,39 @@ export class Monitor {
     }));
   }
 
-  /** The views of all nodes, ordered by id. */
-  get views(): readonly NodeView[] {
-    return this.#nodes.map(({ view }) => view);
+  /** The views of all servers, ordered by id. */
+  get views(): readonly LocalServerView[] {
+    return this.#servers.map(({ view }) => view);
   }
 
-  viewOf(id: number): NodeView | undefined {
+  viewOf(id: number): LocalServerView | undefined {
     return this.#find(id)?.view;
   }
 
-  /** Checks a node at once, because its process was started, paused or resumed. */
+  /** Checks a server at once, because its process was started, paused or resumed. */
   checkNow(id: number): void {
-    const node = this.#find(id);
-    if (node === undefined) return;
-    const { pid, isPaused, isCut, fsyncDelayMs } = node.server;
-    const { state } = node.view;
-    if (isCut !== node.view.isCut || fsyncDelayMs !== node.view.fsyncDelayMs) {
-      this.#updateView(node, { isCut, fsyncDelayMs });
+    const server = this.#find(id);
+    if (server === undefined) return;
+    const { pid, isPaused, isCut, fsyncDelayMs } = server.child;
+    const { state } = server.view;
+    if (isCut !== server.view.isCut || fsyncDelayMs !== server.view.fsyncDelayMs) {
+      this.#updateView(server, { isCut, fsyncDelayMs });
     }
     if (pid === undefined) {
-      this.#updateView(node, { state: "down", pid: null, rssBytes: null, connections: null });
-    } else if (isPaused) this.#updateView(node, { state: "paused", pid });
-    else if (state === "down") this.#updateView(node, { state: "starting", reason: null, pid, zxid: null });
-    // For a resumed node, poll immediately to learn its state.
-    node.askAgainAt = 0;
+      this.#updateView(server, { state: "down", pid: null, rssBytes: null, connections: null });
+    } else if (isPaused) this.#updateView(server, { state: "paused", pid });
+    else if (state === "down") this.#updateView(server, { state: "starting", reason: null, pid, zxid: null });
+    // For a resumed server, poll immediately to learn its state.
+    server.askAgainAt = 0;
     this.#changedAt = this.#host.now();
-    this.#pollDueNodes();
+    this.#pollDueServers();
   }
 
-  /** The process of a node has ended. */
+  /** The process of a server has ended. */
   onProcessEnd(id: number, reason: string): void {
-    const node = this.#find(id);
-    if (node === undefined) return;
-    this.#updateView(node, {
+    const server = this.#find(id);
+    if (server === undefined) return;
+    this.#updateView(server, {
       state: "down",
       reason,
       pid: null,
@@ -118,15 +118,15 @@ export class Monitor {
       isCut: false,
       fsyncDelayMs: 0,
     });
-    // The other nodes may begin an election.
-    for (const each of this.#nodes) each.askAgainAt = 0;
+    // The other servers may begin an election.
+    for (const each of this.#servers) each.askAgainAt = 0;
     this.#changedAt = this.#host.now();
-    this.#pollDueNodes();
+    this.#pollDueServers();
   }
 
-  /** Polls all running nodes. Resolves once each has answered or timed out. */
+  /** Polls all running servers. Resolves once each has answered or timed out. */
   async refresh(): Promise<void> {
-    await Promise.all(this.#nodes.map((node) => this.#poll(node)));
+    await Promise.all(this.#servers.map((server) => this.#poll(server)));
   }
 
   /** Stops polling. */
@@ -136,73 +136,75 @@ export class Monitor {
   }
 
   #find(id: number): Watched | undefined {
-    return this.#nodes.find(({ server }) => server.id === id);
+    return this.#servers.find(({ child }) => child.id === id);
   }
 
-  /** Polls every node that is due, and sets the timer for the next one. */
-  #pollDueNodes(): void {
+  /** Polls every server that is due, and sets the timer for the next one. */
+  #pollDueServers(): void {
     if (this.#ended) return;
     this.#cancelTimer?.();
     const now = this.#host.now();
     let next = now + quietMs;
-    for (const node of this.#nodes) {
-      if (!shouldPoll(node) || node.asking !== undefined) continue;
-      if (node.askAgainAt <= now) void this.#poll(node).then(() => this.#pollDueNodes());
-      else next = Math.min(next, node.askAgainAt);
+    for (const server of this.#servers) {
+      if (!shouldPoll(server) || server.asking !== undefined) continue;
+      if (server.askAgainAt <= now) void this.#poll(server).then(() => this.#pollDueServers());
+      else next = Math.min(next, server.askAgainAt);
     }
-    this.#cancelTimer = this.#host.setTimer(next - now, () => this.#pollDueNodes());
+    this.#cancelTimer = this.#host.setTimer(next - now, () => this.#pollDueServers());
   }
 
-  /** Polls a node, or waits for the poll in progress. */
-  #poll(node: Watched): Promise<void> {
-    if (!shouldPoll(node)) return Promise.resolve();
-    return node.asking ??= this.#pollNow(node).finally(() => node.asking = undefined);
+  /** Polls a server, or waits for the poll in progress. */
+  #poll(server: Watched): Promise<void> {
+    if (!shouldPoll(server)) return Promise.resolve();
+    return server.asking ??= this.#pollNow(server).finally(() => server.asking = undefined);
   }
 
-  async #pollNow(node: Watched): Promise<void> {
-    const { pid } = node.server;
-    const finding = await this.#host.ask(node.server);
-    const isCurrent = pid !== undefined && node.server.pid === pid && !node.server.isPaused;
-    if (isCurrent && !this.#ended) this.#applyPollResult(node, pid, finding);
-    node.askAgainAt = this.#host.now() + (this.#canPollSlowly() ? quietMs : busyMs);
+  async #pollNow(server: Watched): Promise<void> {
+    const { pid } = server.child;
+    const finding = await this.#host.ask(server.child);
+    const isCurrent = pid !== undefined && server.child.pid === pid && !server.child.isPaused;
+    if (isCurrent && !this.#ended) this.#applyPollResult(server, pid, finding);
+    server.askAgainAt = this.#host.now() + (this.#canPollSlowly() ? quietMs : busyMs);
   }
 
-  #applyPollResult(node: Watched, pid: number, finding: ServerFinding): void {
-    const before = node.view.state;
-    const found = toNodeState(finding);
-    // A node that has answered before is reported as silent, not as starting.
+  #applyPollResult(server: Watched, pid: number, finding: ServerFinding): void {
+    const before = server.view.state;
+    const found = toServerState(finding);
+    // A server that has answered before is reported as silent, not as starting.
     const state = found === "starting" && before !== "starting" ? "silent" : found;
     // Only the second failure counts: a process that has just ended does not answer either, and
     // `onProcessEnd` will report it.
-    const missedPoll = state === "silent" && before !== "silent" && !node.missedPoll;
-    node.missedPoll = missedPoll;
+    const missedPoll = state === "silent" && before !== "silent" && !server.missedPoll;
+    server.missedPoll = missedPoll;
     if (missedPoll) return;
     const rssBytes = this.#host.rssBytes(pid);
-    if (finding.kind !== "serving") this.#updateView(node, { state, rssBytes, connections: null });
+    if (finding.kind !== "serving") this.#updateView(server, { state, rssBytes, connections: null });
     else {
       const { zxid, connections } = finding.report;
-      this.#updateView(node, { state, rssBytes, zxid, connections });
+      this.#updateView(server, { state, rssBytes, zxid, connections });
     }
   }
 
   #canPollSlowly(): boolean {
     if (this.#host.now() - this.#changedAt > watchfulMs) return true;
-    return this.#nodes.every((node) => !shouldPoll(node) || (isServing(node.view.state) && !node.missedPoll));
+    return this.#servers.every((server) =>
+      !shouldPoll(server) || (isServing(server.view.state) && !server.missedPoll)
+    );
   }
 
-  #updateView(node: Watched, change: Partial<NodeView>): void {
-    const before = node.view;
-    node.view = { ...before, ...change };
-    if (node.view.state !== before.state) this.#changedAt = this.#host.now();
-    this.#onChange(node.view, before);
+  #updateView(server: Watched, change: Partial<LocalServerView>): void {
+    const before = server.view;
+    server.view = { ...before, ...change };
+    if (server.view.state !== before.state) this.#changedAt = this.#host.now();
+    this.#onChange(server.view, before);
   }
 }
 
-function shouldPoll({ server }: Watched): boolean {
-  return server.pid !== undefined && !server.isPaused;
+function shouldPoll({ child }: Watched): boolean {
+  return child.pid !== undefined && !child.isPaused;
 }
 
-function createInitialView({ id, isObserver, address, ports, logFile }: Node): NodeView {
+function createInitialView({ id, isObserver, address, ports, logFile }: ServerProcess): LocalServerView {
   return {
     id,
     role: isObserver ? "observer" : "participant",

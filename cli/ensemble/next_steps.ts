@@ -43,7 +43,7 @@ export function formatExampleCommands(
       `  ${zoon} shell${server} ${tlsFlags} whoami`,
       "",
     ]),
-    `Any ZooKeeper client can connect to ${hosts}. Ctrl-C stops all nodes.`,
+    `Any ZooKeeper client can connect to ${hosts}. Ctrl-C stops all servers.`,
     "",
   ];
 }

@@ -3,9 +3,9 @@ import { describePortOwner, findPortOwner, type PortOwner } from "../lib/kit/pro
 import { computeConsolePort, type Layout, planLayout } from "../lib/servers/layout.ts";
 import { basePortMax } from "../lib/servers/ensemble_limits.ts";
 import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
-import { findNodeByPid } from "./process_table.ts";
+import { findServerByPid } from "./process_table.ts";
 
-export interface NodePort {
+export interface ServerPort {
   readonly port: number;
   readonly id: number;
   /** What the port is for. */
@@ -13,17 +13,17 @@ export interface NodePort {
 }
 
 /** @returns All ports of an ensemble, those for clients first. */
-export function listNodePorts({ nodes }: Layout): NodePort[] {
+export function listServerPorts({ nodes: servers }: Layout): ServerPort[] {
   return [
-    ...nodes.map(({ id, clientPort }): NodePort => ({ port: clientPort, id, use: "clients" })),
-    ...nodes.map(({ id, quorumPort }): NodePort => ({ port: quorumPort, id, use: "quorum" })),
-    ...nodes.map(({ id, electionPort }): NodePort => ({ port: electionPort, id, use: "elections" })),
+    ...servers.map(({ id, clientPort }): ServerPort => ({ port: clientPort, id, use: "clients" })),
+    ...servers.map(({ id, quorumPort }): ServerPort => ({ port: quorumPort, id, use: "quorum" })),
+    ...servers.map(({ id, electionPort }): ServerPort => ({ port: electionPort, id, use: "elections" })),
   ];
 }
 
 /** @returns The ports of an ensemble that other processes use, or that this user may not open. */
-export async function findBusyPorts(layout: Layout): Promise<NodePort[]> {
-  const all = listNodePorts(layout);
+export async function findBusyPorts(layout: Layout): Promise<ServerPort[]> {
+  const all = listServerPorts(layout);
   const free = await Promise.all(all.map(({ port }) => isPortFree(port)));
   return all.filter((_, index) => !free[index]);
 }
@@ -47,7 +47,7 @@ export async function findFreeBasePort(
 
 /**
  * Like {@link findFreeBasePort}, but reserves the ports until this process ends. So no other ensemble chooses
- * them before the nodes listen, or while a node is down.
+ * them before the servers listen, or while a server is down.
  */
 export async function reserveBasePort(
   size: { readonly voters: number; readonly observers: number },
@@ -83,7 +83,7 @@ const namedMax = 3;
  * @param retry The command that starts the ensemble on other ports; undefined if all are busy.
  */
 export function describeBusyPorts(
-  busy: readonly NodePort[],
+  busy: readonly ServerPort[],
   { zoon, retry, ownerOf = findPortOwner }: {
     readonly zoon: string;
     readonly retry: string | undefined;
@@ -94,7 +94,7 @@ export function describeBusyPorts(
   const lines = named.map((each) => describeBusyPort(each, ownerOf));
   const ensembles = new Set(named.flatMap(({ port }) => {
     const owner = ownerOf(port);
-    return owner === undefined ? [] : findNodeByPid(owner.pid)?.directory ?? [];
+    return owner === undefined ? [] : findServerByPid(owner.pid)?.directory ?? [];
   }));
   if (busy.length > namedMax) lines.push(`and ${busy.length - namedMax} more ports are in use`);
   for (const directory of ensembles) {
@@ -107,13 +107,13 @@ export function describeBusyPorts(
 
 /** @returns A message that names a busy port, and the process that uses it if known. */
 export function describeBusyPort(
-  { port, id, use }: NodePort,
+  { port, id, use }: ServerPort,
   ownerOf: (port: number) => PortOwner | undefined = findPortOwner,
 ): string {
-  const what = `port ${port} (node ${id}, ${use}) is used by`;
+  const what = `port ${port} (server ${id}, ${use}) is used by`;
   const owner = ownerOf(port);
   if (owner === undefined) return `${what} another process, or this user is not allowed to open it`;
-  const node = findNodeByPid(owner.pid);
+  const server = findServerByPid(owner.pid);
   const by = `${what} ${describePortOwner(owner)}`;
-  return node === undefined ? by : `${by}, node ${node.id} of the ensemble in ${node.directory}`;
+  return server === undefined ? by : `${by}, server ${server.id} of the ensemble in ${server.directory}`;
 }

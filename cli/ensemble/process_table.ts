@@ -20,12 +20,14 @@ function readPsColumn(pid: number, column: string): string {
 }
 
 /** @returns True if process `pid` is a server that uses this zoo.cfg. This guards against reused pids. */
-export function isNodeProcess(pid: number, config: string): boolean {
+export function isServerProcess(pid: number, config: string): boolean {
   return readCommandLine(pid).includes(` server ${config} `);
 }
 
-/** @returns The local ensemble and the node that a process belongs to; undefined if there is none. */
-export function findNodeByPid(pid: number): { readonly directory: string; readonly id: string } | undefined {
+/** @returns The local ensemble and the server that a process belongs to; undefined if there is none. */
+export function findServerByPid(
+  pid: number,
+): { readonly directory: string; readonly id: string } | undefined {
   const [, home, id] = / server (.*[/\\]([0-9]+))[/\\]zoo\.cfg /.exec(readCommandLine(pid)) ?? [];
   return home !== undefined && isEnsemble(dirname(home)) ? { directory: dirname(home), id } : undefined;
 }

@@ -22,8 +22,8 @@ import { serveControl } from "./control_server.ts";
 import {
   launcherPidFile,
   launcherSocketPath,
-  nodePaths,
   readLayout,
+  serverPaths,
   wipeEnsemble,
   writeEnsemble,
   writeMissingFiles,
@@ -32,7 +32,7 @@ import { buildTlsSettings, ensureCertificates, readCertificateSettings } from ".
 import type { EnsembleFlags } from "./flags.ts";
 import { Launcher } from "./launcher.ts";
 import { computeConsolePort, hasDefaultPorts, type Layout } from "../lib/servers/layout.ts";
-import { stopOrphanedNodes } from "./leftovers.ts";
+import { stopOrphanedServers } from "./leftovers.ts";
 import { checkSettings, findIgnoredSettings, parseSettings } from "./settings.ts";
 import { makeDirectory } from "../lib/kit/files/make_directory.ts";
 
@@ -50,7 +50,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   if (before !== undefined) notices.push(...describeSizeMismatch(before, voters, flags.observers, dataDir));
   const used = before === undefined
     ? []
-    : readCertificateSettings(dataDir, nodePaths(dataDir, before.nodes[0].id).config);
+    : readCertificateSettings(dataDir, serverPaths(dataDir, before.nodes[0].id).config);
   const isSecure = flags.tls === true || used.length > 0;
   const settings = [...(flags.tls === true ? buildTlsSettings(dataDir) : used), ...parseSettings(flags)];
   const ignored = findIgnoredSettings(settings);
@@ -62,7 +62,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   const lock = await lockEnsemble(dataDir);
   let layout: Layout;
   try {
-    if (found !== undefined) notices.push(...await stopOrphanedNodes(dataDir, found));
+    if (found !== undefined) notices.push(...await stopOrphanedServers(dataDir, found));
     layout = await chooseLayout(before, voters, flags, dataDir);
     // Check everything before deleting anything.
     notices.push(...checkSettings(dataDir, layout, settings, before));
@@ -94,7 +94,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     dataDir,
     display,
     command: getOwnCommand(),
-    writeMissingFiles: (node) => writeMissingFiles(dataDir, layout, node, settings),
+    writeMissingFiles: (server) => writeMissingFiles(dataDir, layout, server, settings),
   });
   const interrupts = new StopRequests();
   onStopRequest(flags.exitWithParent === true, (reason) => {

@@ -3,9 +3,9 @@ import { explainIgnoredLine, unusedApacheKeys } from "../../src/config/key_repor
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readFile } from "../lib/kit/files/read_file.ts";
-import { nodePaths, previewNodeConfig } from "../lib/servers/ensemble_directory.ts";
+import { previewServerZooCfg, serverPaths } from "../lib/servers/ensemble_directory.ts";
 import type { Layout } from "../lib/servers/layout.ts";
-import { isOwnKey, newNodeConfig, type Setting } from "../lib/servers/node_config.ts";
+import { isOwnKey, newServerZooCfg, type Setting } from "../lib/servers/server_zoo_cfg.ts";
 
 /**
  * Reads the keys of zoo.cfg that flags set.
@@ -55,12 +55,12 @@ export function checkSettings(
   before: Layout | undefined,
 ): string[] {
   if (settings.length === 0) return [];
-  const [node] = layout.nodes;
-  const { id } = node;
-  const { config, data } = nodePaths(dataDir, id);
+  const [server] = layout.nodes;
+  const { id } = server;
+  const { config, data } = serverPaths(dataDir, id);
   const text = before === undefined
-    ? newNodeConfig(layout, node, data, settings)
-    : previewNodeConfig(dataDir, layout, node, settings, before);
+    ? newServerZooCfg(layout, server, data, settings)
+    : previewServerZooCfg(dataDir, layout, server, settings, before);
   try {
     const { notices } = loadServerConfig({
       file: config,

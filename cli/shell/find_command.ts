@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
-import { nodeActions } from "../lib/servers/node_actions.ts";
+import { serverActions } from "../lib/servers/server_actions.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import { splitLine } from "./words.ts";
 
@@ -69,7 +69,7 @@ function suggestCorrection(commands: readonly ShellCommand[], name: string): str
   }
   if (name === "zoon") return ": you are already in the shell; type its commands without zoon shell";
   if (zoonCommands.has(name)) return `: it is a separate command; outside the shell, run zoon ${name}`;
-  if (Object.hasOwn(nodeActions, name)) {
+  if (Object.hasOwn(serverActions, name)) {
     return `: for a server of the local ensemble, type ensemble ${name} ID`;
   }
   const same = elsewhere.get(name.toLowerCase());

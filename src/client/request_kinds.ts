@@ -8,7 +8,7 @@ import { decodeStat, type Stat, statBytes } from "../protocol/stat.ts";
 import { withoutChroot } from "./connection_string.ts";
 import { createZkError, describeRefusal, MultiError } from "./errors.ts";
 import type { CreatedWithoutStat } from "./internals.ts";
-import { ReadContent } from "./node_content.ts";
+import { ReadContent } from "./znode_content.ts";
 import type { RequestKind } from "./pending_request.ts";
 import { describeNeed, findNeed } from "./releases.ts";
 import type {

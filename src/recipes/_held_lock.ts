@@ -3,7 +3,7 @@ import { makeBadArgumentsError, MultiError, NoNodeError, type ZkError } from "..
 import type { CreateOptions, DataInput, TransactionResult } from "../client/types.ts";
 import type { Transaction } from "../client/zookeeper.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import type { OwnNode } from "./_own_node.ts";
+import type { OwnNode } from "./_own_znode.ts";
 import type { RecipeSession } from "./_session.ts";
 import { restShare, type SessionLeaseHost } from "./_session_lease.ts";
 import { LockLostError, type LossReason, NotHeldError } from "./errors.ts";

@@ -15,7 +15,7 @@ import { ConnectionLossError } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
 import { Deadline, type WaitOptions } from "./_deadline.ts";
 import { waitForChange, watchData, type Watched } from "./_next_event.ts";
-import { type NodeLabel, OwnNode, type OwnNodeOptions } from "./_own_node.ts";
+import { type NodeLabel, OwnNode, type OwnNodeOptions } from "./_own_znode.ts";
 import type { EndingNode, RecipeSession } from "./_session.ts";
 import { LockTimeoutError } from "./errors.ts";
 

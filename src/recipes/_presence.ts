@@ -15,7 +15,7 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import { childPath } from "../protocol/path.ts";
 import type { Deadline } from "./_deadline.ts";
 import type { RecipeEvent } from "./_events.ts";
-import { OwnNode } from "./_own_node.ts";
+import { OwnNode } from "./_own_znode.ts";
 import type { RecipeSession } from "./_session.ts";
 import { RecipeStatus } from "./_status.ts";
 import { trackAttempts } from "./_write_attempts.ts";

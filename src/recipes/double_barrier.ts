@@ -5,7 +5,7 @@ import type { ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
 import { Deadline, type WaitOptions } from "./_deadline.ts";
 import { readWatched, waitUntilDeleted } from "./_next_event.ts";
-import { OwnNode } from "./_own_node.ts";
+import { OwnNode } from "./_own_znode.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
 import { trackAttempts } from "./_write_attempts.ts";

@@ -20,7 +20,7 @@ import {
 import { Holding } from "./_held_lock.ts";
 import { watchChildren } from "./_next_event.ts";
 import { commitOnce } from "./_once.ts";
-import { OwnNode } from "./_own_node.ts";
+import { OwnNode } from "./_own_znode.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";

@@ -4,7 +4,7 @@ import { nodeName, parentPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { Holding } from "./_held_lock.ts";
 import { getNodeLabel, LockDeadline, parseWriterSequence } from "./_line.ts";
-import { formatNodeName, OwnNode } from "./_own_node.ts";
+import { formatNodeName, OwnNode } from "./_own_znode.ts";
 import { RecipeSession } from "./_session.ts";
 import { NotHeldError } from "./errors.ts";
 import type { Lock, Lockable, LockOptions } from "./lock.ts";

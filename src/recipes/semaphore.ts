@@ -6,7 +6,7 @@ import type { WaitOptions } from "./_deadline.ts";
 import { checkHoldOptions, Holding } from "./_held_lock.ts";
 import { acquireInLine, type Claim, getNodeLabel, type Line, LockDeadline } from "./_line.ts";
 import { watchChildren } from "./_next_event.ts";
-import { type NodeLabel, OwnNode } from "./_own_node.ts";
+import { type NodeLabel, OwnNode } from "./_own_znode.ts";
 import { RecipeSession } from "./_session.ts";
 import { SelfDeadlockError } from "./errors.ts";
 import { findEnclosingScopes, type Lock, Lockable, type LockOptions, type Scope } from "./lock.ts";

@@ -9,7 +9,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import type { Report } from "../../cli/bench/report/report.ts";
 import { quoteForShell } from "../../cli/lib/kit/text/shell_word.ts";
-import type { NodeView } from "../../cli/lib/servers/node_view.ts";
+import type { LocalServerView } from "../../cli/lib/servers/server_view.ts";
 import { isPortFree } from "../../src/local_ensemble/free_port.ts";
 import { connect } from "../../mod.ts";
 import { startEnsemble } from "../../testing.ts";
@@ -42,9 +42,11 @@ async function succeed(...words: string[]): Promise<string> {
   return out;
 }
 
-function listServingNodes(): Promise<NodeView[]> {
+function listServingNodes(): Promise<LocalServerView[]> {
   return until("a leader and two followers", async () => {
-    const { nodes }: { nodes: NodeView[] } = JSON.parse((await zoon("ensemble", "status", "--json")).out);
+    const { nodes }: { nodes: LocalServerView[] } = JSON.parse(
+      (await zoon("ensemble", "status", "--json")).out,
+    );
     return nodes.map(({ state }) => state).sort().join() === "follower,follower,leader" && nodes;
   });
 }
@@ -137,7 +139,7 @@ test("the ensemble serves through each fault", async () => {
   }
 });
 
-test("the table shows the memory of each node", async () => {
+test("the table shows the memory of each server", async () => {
   for (const { rssBytes } of await listServingNodes()) expect(rssBytes).toBeGreaterThan(2 ** 20);
 });
 
@@ -155,7 +157,7 @@ test("a short bench runs a fault's command with its quotes", async () => {
   expect(readFileSync(marker, "utf8")).toBe("yes");
 });
 
-test("no node outlives a killed launcher, not even a paused one", async () => {
+test("no server outlives a killed launcher, not even a paused one", async () => {
   const ports = (await listServingNodes()).map(({ electionPort }) => electionPort);
   const countBusy = async () => (await Promise.all(ports.map(isPortFree))).filter((isFree) => !isFree).length;
   await succeed("ensemble", "pause", "1");

@@ -9,7 +9,7 @@ export const targets: readonly Mutation[] = [
   {
     bug: "a local ensemble owns any host that has its port",
     file: "cli/lib/kit/running_ensemble.ts",
-    from: '[nodeHost, "localhost", "0.0.0.0"].includes(host.toLowerCase()) && ',
+    from: '[ensembleHost, "localhost", "0.0.0.0"].includes(host.toLowerCase()) && ',
     to: "",
     noticedBy: ["test/unit/cli/lib/kit/running_ensemble_test.ts"],
   },

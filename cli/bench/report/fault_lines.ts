@@ -78,7 +78,7 @@ export function describeFaults(
 }
 
 function describeFaultEvent(
-  { fault, action, node, state, atMs, endedAtMs }: FaultEvent,
+  { fault, action, node: server, state, atMs, endedAtMs }: FaultEvent,
   durationMs: number,
 ): string {
   if (action === "run") {
@@ -86,7 +86,7 @@ function describeFaultEvent(
     return `The command of ${fault} began at ${formatSeconds(atMs)}${stillRunning}.`;
   }
   const when = endedAtMs! < durationMs ? `at ${formatSeconds(endedAtMs!)}` : "after the measurement";
-  const hit = `Node ${node}${roles[state!] ?? ""} was ${pastTense[action]} at ${formatSeconds(atMs)}`;
+  const hit = `Server ${server}${roles[state!] ?? ""} was ${pastTense[action]} at ${formatSeconds(atMs)}`;
   return `${hit}, and ${remedied[remedies[action]]} ${when}.`;
 }
 

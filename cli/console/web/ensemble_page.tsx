@@ -34,10 +34,10 @@ export function EnsemblePage({ ensemble, isLocal, mayWrite }: {
   const [problem, setProblem] = useState<string | null>(null);
   const [hoverMs, setHoverMs] = useState<number | null>(null);
   const { servers, probes, happenings } = ensemble;
-  const control = async (action: ServerAction, node: number) => {
+  const control = async (action: ServerAction, id: number) => {
     setProblem(null);
     try {
-      await post("server", { action, node });
+      await post("server", { action, id });
     } catch (error) {
       setProblem((error as Error).message);
     }
@@ -73,7 +73,7 @@ export function EnsemblePage({ ensemble, isLocal, mayWrite }: {
             unit={unit}
             frame={frame}
             series={servers.map((server) => ({
-              name: server.node === null ? server.server : String(server.node),
+              name: server.localId === null ? server.server : String(server.localId),
               points: server.samples.map((sample) => ({ atMs: sample.atMs, value: sample[figure] })),
             }))}
           />

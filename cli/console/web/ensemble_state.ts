@@ -119,8 +119,8 @@ export function countActiveVoters(servers: readonly ServerView[]): number {
   return servers.filter(({ state }) => state === "leader" || state === "follower").length;
 }
 
-export function formatServerName({ server, node }: ServerView): string {
-  return node === null ? server : `Server ${node}`;
+export function formatServerName({ server, localId }: ServerView): string {
+  return localId === null ? server : `Server ${localId}`;
 }
 
 /** @returns The name of a CSS class. */

@@ -7,7 +7,7 @@ import { Strip } from "./strip.tsx";
 import { escapeInvisible, formatDuration, formatInteger } from "./text.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 
-export type Control = (action: ServerAction, node: number) => Promise<void>;
+export type Control = (action: ServerAction, localId: number) => Promise<void>;
 
 const sicknessNames = { disk: "slow disk", standstill: "stood still", port: "quorum port blocked" };
 
@@ -29,7 +29,7 @@ function Server({ server, span, control }: {
   readonly span: TimeSpan;
   readonly control: Control | null;
 }) {
-  const { state, isCut, problem, sickness, mismatch, node, part } = server;
+  const { state, isCut, problem, sickness, mismatch, localId, part } = server;
   return (
     <section class="server" role="listitem" aria-label={formatServerName(server)}>
       <h2>
@@ -44,12 +44,12 @@ function Server({ server, span, control }: {
       {sickness !== null && <p class="quiet">{escapeInvisible(sickness.text)}</p>}
       {mismatch !== null && <p class="quiet">{escapeInvisible(mismatch)}</p>}
       {isServing(server) && <Facts server={server} />}
-      {control !== null && node !== null && (
+      {control !== null && localId !== null && (
         <p class="actions">
           {listActions(server).map((action) => {
             const [name, help] = actionHelp[action];
             return (
-              <button key={action} type="button" title={help} onClick={() => control(action, node)}>
+              <button key={action} type="button" title={help} onClick={() => control(action, localId)}>
                 {name}
               </button>
             );
@@ -61,9 +61,9 @@ function Server({ server, span, control }: {
 }
 
 function Facts({ server }: { readonly server: ServerView }) {
-  const { latencyMs, diskBytes, dataBytes, uptimeMs, znodes, watches, outstanding, node } = server;
+  const { latencyMs, diskBytes, dataBytes, uptimeMs, znodes, watches, outstanding, localId } = server;
   const facts: readonly (readonly [string, string | null])[] = [
-    ["Address", node === null ? null : server.server],
+    ["Address", localId === null ? null : server.server],
     ["Up for", uptimeMs === null ? null : formatDuration(uptimeMs)],
     ["Last zxid", server.zxid],
     [

@@ -9,7 +9,7 @@ import {
   UnimplementedError,
   type ZooKeeper,
 } from "../../../mod.ts";
-import { ReadContent } from "../../../src/client/node_content.ts";
+import { ReadContent } from "../../../src/client/znode_content.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { kindFolder } from "../../../src/protocol/create_mode.ts";

@@ -13,7 +13,7 @@ export const layoutName = "ensemble.json";
 export const launcherPidName = "zoon.pid";
 
 /** The address on which the servers of a local ensemble listen. Other machines cannot connect to it. */
-export const nodeHost = "127.0.0.1";
+export const ensembleHost = "127.0.0.1";
 
 export interface FoundEnsemble {
   readonly dataDir: string;
@@ -32,11 +32,11 @@ export async function readEnsemble(dataDir: string): Promise<FoundEnsemble | und
   const ports = readClientPorts(dataDir);
   if (ports === undefined) return undefined;
   const isOwn = ({ host, port }: ServerAddress) =>
-    [nodeHost, "localhost", "0.0.0.0"].includes(host.toLowerCase()) && ports.includes(port);
+    [ensembleHost, "localhost", "0.0.0.0"].includes(host.toLowerCase()) && ports.includes(port);
   return {
     dataDir,
     ports,
-    servers: ports.map((port) => `${nodeHost}:${port}`).join(","),
+    servers: ports.map((port) => `${ensembleHost}:${port}`).join(","),
     isRunning: ports.length > 0 && await isLauncherRunning(dataDir),
     problem: `the ensemble in ${dataDir} ${ports.length > 0 ? "is not running" : "belongs to another user"}`,
     owns: (servers) => readConnectionString(servers).servers.every(isOwn),
@@ -49,8 +49,8 @@ export async function readEnsemble(dataDir: string): Promise<FoundEnsemble | und
  */
 function readClientPorts(dataDir: string): number[] | undefined {
   try {
-    const { nodes } = JSON.parse(readFileSync(resolve(dataDir, layoutName), "utf8"));
-    const ports: unknown[] = nodes.map(({ clientPort }: { clientPort: unknown }) => clientPort);
+    const { nodes: servers } = JSON.parse(readFileSync(resolve(dataDir, layoutName), "utf8"));
+    const ports: unknown[] = servers.map(({ clientPort }: { clientPort: unknown }) => clientPort);
     return ports.length > 0 && ports.every((port) => typeof port === "number") ? ports : undefined;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === "EACCES" ? [] : undefined;

@@ -26,7 +26,7 @@ const dataFacts: DataFacts = { ...facts, installedZooCfg: findInstalledZooCfg(),
  * @throws {CliError} `ZOON_SERVER` names servers whose data is not here.
  */
 export async function chooseData(named: string | undefined): Promise<string> {
-  return chooseNodeDataDir(named ?? (await follow(decideData(dataFacts))).path);
+  return chooseMemberDataDir(named ?? (await follow(decideData(dataFacts))).path);
 }
 
 /**
@@ -37,7 +37,7 @@ export async function chooseData(named: string | undefined): Promise<string> {
  */
 export async function chooseTargetData(flags: TargetNames): Promise<{ servers: string; dataDir: string }> {
   const { servers, path } = await follow(decideTargetData(flags, dataFacts));
-  return { servers, dataDir: chooseNodeDataDir(path) };
+  return { servers, dataDir: chooseMemberDataDir(path) };
 }
 
 /** @returns The absolute path that `undelete -s SERVERS` would read here; undefined if it would find none. */
@@ -46,8 +46,8 @@ export async function findDataOfServers(server: string): Promise<string | undefi
   return "refusal" in decision ? undefined : resolve(decision.path);
 }
 
-/** @returns The path itself, or for a local ensemble the data directory of the node that wrote last. */
-export function chooseNodeDataDir(path: string): string {
+/** @returns The path itself, or for a local ensemble the data directory of the server that wrote last. */
+export function chooseMemberDataDir(path: string): string {
   if (!existsSync(join(path, layoutName))) return path;
   const logs = globSync("*/data/version-2/log.*", { cwd: path }).map((log) => join(path, log));
   const [newest] = logs.toSorted((one, other) => statSync(other).mtimeMs - statSync(one).mtimeMs);
@@ -55,7 +55,7 @@ export function chooseNodeDataDir(path: string): string {
 }
 
 function readData(named: string): Data {
-  const path = chooseNodeDataDir(named);
+  const path = chooseMemberDataDir(named);
   const files = findStorage(path);
   if (!existsSync(path)) throw noDataError(path, files.config);
   const { configFile, storage: { dataDir } } = files.config;

@@ -16,8 +16,8 @@ import { writeErr } from "../kit/output.ts";
 import { getOwnCommand } from "../kit/self.ts";
 import { awaitWithTimeout } from "../kit/within.ts";
 import { isInMemory } from "../server_files/emptied_directory.ts";
-import { nodePaths } from "./ensemble_directory.ts";
-import { isServing, type NodeView, plainEnds } from "./node_view.ts";
+import { serverPaths } from "./ensemble_directory.ts";
+import { isServing, type LocalServerView, plainEnds } from "./server_view.ts";
 
 const startMaxMs = 60_000;
 const logTail = { bytes: 16 * 1024, lines: 20 };
@@ -37,7 +37,7 @@ export interface ChildEnsembleOptions {
 /** The events of `zoon ensemble --json` that matter here. */
 type Event =
   | { event: "ensemble"; connectionString: string; nodes: { id: number }[] }
-  | { event: "node"; node: number } & Pick<NodeView, "state" | "reason">
+  | { event: "node"; node: number } & Pick<LocalServerView, "state" | "reason">
   | { event: "notice"; message: string };
 
 export class ChildEnsemble implements AsyncDisposable {
@@ -113,20 +113,20 @@ export class ChildEnsemble implements AsyncDisposable {
       this.hosts = event.connectionString;
       for (const { id } of event.nodes) this.#notServing.add(id);
     } else if (event.event === "node") {
-      const { node, state, reason } = event;
-      if (isServing(state)) this.#notServing.delete(node);
-      else this.#notServing.add(node);
+      const { node: server, state, reason } = event;
+      if (isServing(state)) this.#notServing.delete(server);
+      else this.#notServing.add(server);
       if (this.#notServing.size === 0) this.#started.resolve(true);
       if (state !== "down" || reason === null || Object.values(plainEnds).includes(reason)) return;
-      this.#showLog(node, reason);
-      this.#started.resolve(failure(`the ensemble did not start, because node ${node} failed`));
+      this.#showLog(server, reason);
+      this.#started.resolve(failure(`the ensemble did not start, because server ${server} failed`));
     }
   }
 
   #showLog(id: number, problem: string): void {
-    const text = readLogTail(nodePaths(this.dataDir, id).log, logTail.bytes);
+    const text = readLogTail(serverPaths(this.dataDir, id).log, logTail.bytes);
     const lines = text.split("\n").filter(Boolean).slice(-logTail.lines);
-    writeErr(`zoon: node ${id} ${problem}\n${lines.map((line) => `  log ${id}: ${line}\n`).join("")}`);
+    writeErr(`zoon: server ${id} ${problem}\n${lines.map((line) => `  log ${id}: ${line}\n`).join("")}`);
   }
 }
 

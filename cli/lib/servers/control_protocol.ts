@@ -4,14 +4,14 @@
  */
 import { z } from "zod";
 import { fsyncDelayMs } from "../../../src/local_ensemble/fsync_delay.ts";
-import { nodeActionNames, undoneStates } from "./node_actions.ts";
-import { nodeView } from "./node_view.ts";
+import { serverActionNames, undoneStates } from "./server_actions.ts";
+import { localServerView } from "./server_view.ts";
 
 export const controlRequest = z.discriminatedUnion("command", [
   z.object({ command: z.literal("status") }),
-  /** `nodes` holds node ids or `leader`, as the user typed them. The launcher validates them. */
+  /** `nodes` holds server ids or `leader`, as the user typed them. The launcher validates them. */
   z.object({
-    command: z.enum(nodeActionNames),
+    command: z.enum(serverActionNames),
     nodes: z.array(z.string()).max(1000),
     /** The fsync delay of the command `slow`. */
     delayMs: z.number().int().min(1).max(fsyncDelayMs.max).optional(),
@@ -22,13 +22,13 @@ export const controlRequest = z.discriminatedUnion("command", [
 /** A command for the launcher. */
 export type ControlRequest = z.infer<typeof controlRequest>;
 
-const nodeResult = z.object({
+const actionResult = z.object({
   node: z.number(),
   done: z.boolean(),
   message: z.string(),
 });
 
-export type NodeResult = Readonly<z.infer<typeof nodeResult>>;
+export type ActionResult = Readonly<z.infer<typeof actionResult>>;
 
 export const controlReply = z.discriminatedUnion("kind", [
   z.object({
@@ -36,9 +36,9 @@ export const controlReply = z.discriminatedUnion("kind", [
     /** Process id of the launcher. */
     pid: z.number(),
     upMs: z.number(),
-    nodes: z.array(nodeView),
+    nodes: z.array(localServerView),
   }),
-  z.object({ kind: z.literal("results"), results: z.array(nodeResult) }),
+  z.object({ kind: z.literal("results"), results: z.array(actionResult) }),
   z.object({ kind: z.literal("down") }),
   /** The command is invalid, or impossible now. */
   z.object({ kind: z.literal("refused"), message: z.string() }),

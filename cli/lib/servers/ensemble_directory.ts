@@ -1,11 +1,11 @@
 /**
  * The directory of a local ensemble:
  *
- *     ensemble.json    nodes and ports; marks the directory as an ensemble's
+ *     ensemble.json    servers and ports; marks the directory as an ensemble's
  *     zoon.pid         process id of the launcher
  *     control.sock     socket for commands from other terminals
- *     <id>/zoo.cfg     configuration of a node; its dynamic files are beside it
- *     <id>/zoon.pid    process id of the node, while it runs
+ *     <id>/zoo.cfg     configuration of a server; its dynamic files are beside it
+ *     <id>/zoon.pid    process id of the server, while it runs
  *     <id>/zoon.log    log of all runs, the latest at the end
  *     <id>/data/       myid and version-2, as for Apache's server
  */
@@ -18,15 +18,15 @@ import { parseProperties } from "../../../src/quorum/properties.ts";
 import { failure } from "../kit/errors.ts";
 import { launcherSocketName } from "../kit/launcher_socket.ts";
 import { launcherPidName, layoutName } from "../kit/running_ensemble.ts";
-import { type Layout, layoutSchema, type NodePlan } from "./layout.ts";
-import { newNodeConfig, type Setting, withPorts, withSettings } from "./node_config.ts";
+import { type Layout, layoutSchema, type PlannedServer } from "./layout.ts";
+import { newServerZooCfg, type Setting, withPorts, withSettings } from "./server_zoo_cfg.ts";
 import { writeAtomically } from "../kit/files/replace_file.ts";
 
 /** Files that a killed launcher leaves behind. A directory with nothing else counts as empty. */
 const launcherFiles: readonly string[] = [".zoon.lock", windowsLockName, launcherPidName, launcherSocketName];
 
-/** Absolute paths of a node's files. */
-export interface NodePaths {
+/** Absolute paths of a server's files. */
+export interface ServerPaths {
   readonly home: string;
   readonly config: string;
   readonly data: string;
@@ -34,7 +34,7 @@ export interface NodePaths {
   readonly log: string;
 }
 
-export function nodePaths(directory: string, id: number): NodePaths {
+export function serverPaths(directory: string, id: number): ServerPaths {
   const home = resolve(directory, String(id));
   return {
     home,
@@ -106,14 +106,16 @@ function describeFirstIssue(issues: readonly { path: readonly PropertyKey[]; mes
   return path.length === 0 ? "it is not a JSON object" : `${path.map(String).join(".")}: ${message}`;
 }
 
-/** Deletes the nodes of an ensemble with their data. Other files in the directory stay. */
+/** Deletes the servers of an ensemble with their data. Other files in the directory stay. */
 export function wipeEnsemble(directory: string, layout: Layout): void {
-  for (const { id } of layout.nodes) rmSync(nodePaths(directory, id).home, { recursive: true, force: true });
+  for (const { id } of layout.nodes) {
+    rmSync(serverPaths(directory, id).home, { recursive: true, force: true });
+  }
   rmSync(join(directory, layoutName), { force: true });
 }
 
 /**
- * Writes the files of all nodes. In existing files only the given settings change, and the paths if the
+ * Writes the files of all servers. In existing files only the given settings change, and the paths if the
  * directory was moved: edits by hand stay.
  *
  * @param before The layout until now, if it had other ports.
@@ -127,39 +129,39 @@ export function writeEnsemble(
   // This file is written first, so that after a crash the next start knows the ensemble and writes the
   // missing files.
   writeText(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
-  for (const node of layout.nodes) {
-    const { home, config } = nodePaths(directory, node.id);
-    const planned = previewNodeConfig(directory, layout, node, settings, before);
-    writeMissingFiles(directory, layout, node, settings);
+  for (const server of layout.nodes) {
+    const { home, config } = serverPaths(directory, server.id);
+    const planned = previewServerZooCfg(directory, layout, server, settings, before);
+    writeMissingFiles(directory, layout, server, settings);
     for (const path of listDynamicFiles(home)) rewrite(path, (text) => withPorts(text, before, layout));
     if (readFileSync(config, "latin1") !== planned) writeText(config, planned);
   }
 }
 
-/** Gives a node its data directory, myid and zoo.cfg if it lacks them, as when it is new or was wiped. */
+/** Gives a server its data directory, myid and zoo.cfg if it lacks them, as when it is new or was wiped. */
 export function writeMissingFiles(
   directory: string,
   layout: Layout,
-  node: NodePlan,
+  server: PlannedServer,
   settings: readonly Setting[],
 ): void {
-  const { config, data } = nodePaths(directory, node.id);
+  const { config, data } = serverPaths(directory, server.id);
   mkdirSync(data, { recursive: true });
   const myid = join(data, "myid");
-  if (!existsSync(myid)) writeText(myid, `${node.id}\n`);
-  if (!existsSync(config)) writeText(config, newNodeConfig(layout, node, data, settings));
+  if (!existsSync(myid)) writeText(myid, `${server.id}\n`);
+  if (!existsSync(config)) writeText(config, newServerZooCfg(layout, server, data, settings));
 }
 
-/** @returns The text that {@link writeEnsemble} would write to a node's zoo.cfg. */
-export function previewNodeConfig(
+/** @returns The text that {@link writeEnsemble} would write to a server's zoo.cfg. */
+export function previewServerZooCfg(
   directory: string,
   layout: Layout,
-  node: NodePlan,
+  server: PlannedServer,
   settings: readonly Setting[],
   before: Layout,
 ): string {
-  const { home, config, data } = nodePaths(directory, node.id);
-  if (!existsSync(config)) return newNodeConfig(layout, node, data, settings);
+  const { home, config, data } = serverPaths(directory, server.id);
+  if (!existsSync(config)) return newServerZooCfg(layout, server, data, settings);
   return applyConfigEdits(readConfigText(config), { before, layout, home, data, settings });
 }
 

@@ -1,7 +1,7 @@
-/** Distance from a node's client port to its quorum port, and from there to its election port. */
+/** Distance from a server's client port to its quorum port, and from there to its election port. */
 export const portStride = 100;
 
-/** Maximum numbers of voters and observers. Their sum is the port stride, so no two nodes share a port. */
+/** Maximum numbers of voters and observers. Their sum is the port stride, so no two servers share a port. */
 export const votersMax = 50;
 export const observersMax = 50;
 

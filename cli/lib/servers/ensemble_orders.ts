@@ -6,12 +6,12 @@ import { formatDuration } from "../kit/text/quantities.ts";
 import { askLauncher } from "./control_client.ts";
 import type { ControlReply, ControlRequest } from "./control_protocol.ts";
 import { readLayout } from "./ensemble_directory.ts";
-import type { NodeAction } from "./node_actions.ts";
-import { formatNodeTable } from "./node_table.ts";
-import { findLeaderId } from "./node_view.ts";
+import type { ServerAction } from "./server_actions.ts";
+import { formatServerTable } from "./server_table.ts";
+import { findLeaderId } from "./server_view.ts";
 import type { ServersAnswer } from "./servers_answer.ts";
 
-/** @returns The state of the launcher and its nodes. */
+/** @returns The state of the launcher and its servers. */
 export async function fetchEnsembleState(
   dataDir: string,
 ): Promise<Extract<ControlReply, { kind: "status" }>> {
@@ -22,36 +22,36 @@ export async function fetchEnsembleState(
 
 /** Runs `ensemble status`, which succeeds if there is a leader. */
 export async function showEnsemble(dataDir: string): Promise<ServersAnswer> {
-  const { nodes, pid, upMs } = await fetchEnsembleState(dataDir);
-  const leader = findLeaderId(nodes) ?? null;
-  const connectionString = nodes.map(({ client }) => client).join(",");
+  const { nodes: servers, pid, upMs } = await fetchEnsembleState(dataDir);
+  const leader = findLeaderId(servers) ?? null;
+  const connectionString = servers.map(({ client }) => client).join(",");
   return {
     text: (options) =>
       joinLines([
-        ...formatNodeTable(nodes, options),
+        ...formatServerTable(servers, options),
         "",
         `In ${dataDir} for ${formatDuration(upMs)} (process ${pid});` +
         (options.width === Infinity ? " " : "\n") + `clients connect to ${connectionString}`,
         ...leader === null ? [options.paint("red", "There is no leader.")] : [],
       ]),
-    json: { dataDir, pid, upMs, connectionString, leader, nodes },
+    json: { dataDir, pid, upMs, connectionString, leader, nodes: servers },
     isGood: leader !== null,
   };
 }
 
 /**
- * Causes or undoes a fault. The answer is good if that was done for all nodes.
+ * Causes or undoes a fault. The answer is good if that was done for all servers.
  *
- * @param nodes Ids, or `leader`.
+ * @param servers Ids, or `leader`.
  * @param delayMs For `slow`.
  */
-export async function runNodeAction(
+export async function runServerAction(
   dataDir: string,
-  action: NodeAction,
-  nodes: readonly string[],
+  action: ServerAction,
+  servers: readonly string[],
   delayMs?: number,
 ): Promise<ServersAnswer> {
-  const reply = await sendCommand(dataDir, { command: action, nodes: [...nodes], delayMs });
+  const reply = await sendCommand(dataDir, { command: action, nodes: [...servers], delayMs });
   if (reply.kind !== "results") throw unexpectedReplyError(reply);
   const { results } = reply;
   const problems = results.filter(({ done }) => !done).map(({ message }) => message);

@@ -1,78 +1,81 @@
 import { z } from "zod";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { observersMax, portStride, votersMax } from "./ensemble_limits.ts";
-import { nodeHost } from "../kit/running_ensemble.ts";
+import { ensembleHost } from "../kit/running_ensemble.ts";
 import { formatCount } from "../kit/text/quantities.ts";
 
-/** Maximum number of nodes in one ensemble. */
-const nodesMax = votersMax + observersMax;
+/** Maximum number of servers in one ensemble. */
+const serversMax = votersMax + observersMax;
 
 const port = z.int().min(1).max(65_535);
 
-const nodePlan = z.object({
-  id: z.int().min(1).max(nodesMax),
+const plannedServer = z.object({
+  id: z.int().min(1).max(serversMax),
   role: z.enum(["participant", "observer"]),
   clientPort: port,
   quorumPort: port,
   electionPort: port,
 });
 
-/** One node: its id, whether it votes, and its ports. */
-export type NodePlan = Readonly<z.infer<typeof nodePlan>>;
+/** One server: its id, whether it votes, and its ports. */
+export type PlannedServer = Readonly<z.infer<typeof plannedServer>>;
 
 /** The shape of {@link Layout} in `ensemble.json`. */
 export const layoutSchema = z.object({
   /** Identifies the file, and gives the version of its format. */
   zoonEnsemble: z.literal(1),
   basePort: port,
-  nodes: z.array(nodePlan).min(1).max(nodesMax),
+  nodes: z.array(plannedServer).min(1).max(serversMax),
 });
 
-/** The nodes of an ensemble, in the order of their ids. */
+/** The servers of an ensemble, in the order of their ids. */
 export type Layout = Readonly<z.infer<typeof layoutSchema>>;
 
 /**
- * Plans an ensemble. Voters have the ids 1 to N, and observers the next ones. Node i takes clients on port
+ * Plans an ensemble. Voters have the ids 1 to N, and observers the next ones. Server i takes clients on port
  * `basePort + i - 1`, followers 100 ports above that and elections 200 above.
  */
 export function planLayout(
   { voters, observers, basePort }: { voters: number; observers: number; basePort: number },
 ): Layout {
-  const nodes = Array.from({ length: voters + observers }, (_, index): NodePlan => ({
+  const servers = Array.from({ length: voters + observers }, (_, index): PlannedServer => ({
     id: index + 1,
     role: index < voters ? "participant" : "observer",
-    ...computeNodePorts(basePort, index),
+    ...computeServerPorts(basePort, index),
   }));
-  return { zoonEnsemble: 1, basePort, nodes };
+  return { zoonEnsemble: 1, basePort, nodes: servers };
 }
 
-/** @returns The same nodes with another base port. */
+/** @returns The same servers with another base port. */
 export function withBasePort(layout: Layout, basePort: number): Layout {
-  const nodes = layout.nodes.map((node, index) => ({ ...node, ...computeNodePorts(basePort, index) }));
-  return { ...layout, basePort, nodes };
+  const servers = layout.nodes.map((server, index) => ({
+    ...server,
+    ...computeServerPorts(basePort, index),
+  }));
+  return { ...layout, basePort, nodes: servers };
 }
 
-function computeNodePorts(basePort: number, index: number) {
+function computeServerPorts(basePort: number, index: number) {
   const clientPort = basePort + index;
   return { clientPort, quorumPort: clientPort + portStride, electionPort: clientPort + 2 * portStride };
 }
 
-/** @returns The console's port. It could collide only with the election port of a 100th node. */
+/** @returns The console's port. It could collide only with the election port of a 100th server. */
 export function computeConsolePort({ basePort }: Layout): number {
   return basePort + 3 * portStride - 1;
 }
 
-/** @returns True if the first node has ZooKeeper's usual port, on which commands look for servers. */
+/** @returns True if the first server has ZooKeeper's usual port, on which commands look for servers. */
 export function hasDefaultPorts({ basePort }: Layout): boolean {
   return basePort === 2181;
 }
 
-export function countLayoutVoters({ nodes }: Layout): number {
-  return nodes.filter(({ role }) => role === "participant").length;
+export function countLayoutVoters({ nodes: servers }: Layout): number {
+  return servers.filter(({ role }) => role === "participant").length;
 }
 
-function clientAddresses({ nodes }: Layout): readonly ServerAddress[] {
-  return nodes.map(({ clientPort }) => ({ host: nodeHost, port: clientPort }));
+function clientAddresses({ nodes: servers }: Layout): readonly ServerAddress[] {
+  return servers.map(({ clientPort }) => ({ host: ensembleHost, port: clientPort }));
 }
 
 export function connectionString(layout: Layout): string {

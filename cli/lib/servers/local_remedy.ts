@@ -4,9 +4,9 @@ import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { findDefaultEnsemble, resolveOwnDirectory } from "../kit/default_ensemble.ts";
 import { CliError } from "../kit/errors.ts";
 import { ensembleDirWithoutFlag, formatDataDirFlag } from "../kit/local_ensemble.ts";
-import { type FoundEnsemble, nodeHost, readEnsemble } from "../kit/running_ensemble.ts";
+import { ensembleHost, type FoundEnsemble, readEnsemble } from "../kit/running_ensemble.ts";
 import { getProgramName } from "../kit/self.ts";
-import type { NodeView } from "./node_view.ts";
+import type { LocalServerView } from "./server_view.ts";
 import { examineServer, type ServerEvidence } from "./server_evidence.ts";
 import { parseWaiting } from "./waiting.ts";
 
@@ -17,22 +17,22 @@ export async function addLocalRemedy(
   timeoutMs: number,
 ): Promise<readonly ServerEvidence[]> {
   const waiting = addresses.find((_, at) => parseWaiting(servers[at].figures) !== undefined);
-  const isLocal = addresses.every(({ host }) => [nodeHost, "localhost"].includes(host.toLowerCase()));
+  const isLocal = addresses.every(({ host }) => [ensembleHost, "localhost"].includes(host.toLowerCase()));
   if (!isLocal || (waiting === undefined && servers.some(({ isServing }) => isServing))) return servers;
   for await (const ensemble of findEnsembles(waiting, timeoutMs)) {
     if (!ensemble?.isRunning || !servers.every(({ server }) => ensemble.owns(server))) continue;
-    const localRemedy = formatLocalRemedy(ensemble.dataDir, await fetchNodes(ensemble.dataDir, timeoutMs));
+    const localRemedy = formatLocalRemedy(ensemble.dataDir, await fetchServers(ensemble.dataDir, timeoutMs));
     return servers.map((server) => ({ ...server, localRemedy }));
   }
   return servers;
 }
 
-/** @returns The commands that bring all nodes back; undefined if none is down, paused or cut off. */
-export function formatLocalRemedy(dataDir: string, nodes: readonly NodeView[]): string | undefined {
+/** @returns The commands that bring all servers back; undefined if none is down, paused or cut off. */
+export function formatLocalRemedy(dataDir: string, servers: readonly LocalServerView[]): string | undefined {
   const commands = Object.entries({
-    start: nodes.filter(({ state }) => state === "down"),
-    resume: nodes.filter(({ state }) => state === "paused"),
-    heal: nodes.filter(({ isCut }) => isCut),
+    start: servers.filter(({ state }) => state === "down"),
+    resume: servers.filter(({ state }) => state === "paused"),
+    heal: servers.filter(({ isCut }) => isCut),
   }).filter(([, some]) => some.length > 0).map(([action, some]) => {
     const ids = some.map(({ id }) => id).join(" ");
     return `\`${getProgramName()} ensemble ${action} ${ids}${formatDataDirFlag(dataDir)}\``;
@@ -45,7 +45,7 @@ async function* findEnsembles(
   timeoutMs: number,
 ): AsyncGenerator<FoundEnsemble | undefined> {
   yield readEnsemble(ensembleDirWithoutFlag);
-  // A node runs in its own folder of the ensemble's directory.
+  // A server runs in its own folder of the ensemble's directory.
   const home = running && (await examineServer(running, timeoutMs, ["envi"])).environment?.get("user.dir");
   const directory = home && resolveOwnDirectory(dirname(home));
   if (directory) yield readEnsemble(directory);
@@ -53,8 +53,8 @@ async function* findEnsembles(
   if (onDefaultPorts !== "silent") yield onDefaultPorts;
 }
 
-/** @returns No nodes if the launcher does not answer. */
-async function fetchNodes(dataDir: string, timeoutMs: number): Promise<readonly NodeView[]> {
+/** @returns No servers if the launcher does not answer. */
+async function fetchServers(dataDir: string, timeoutMs: number): Promise<readonly LocalServerView[]> {
   const { askLauncher } = await import("./control_client.ts");
   try {
     const reply = await askLauncher(dataDir, { command: "status" }, timeoutMs);

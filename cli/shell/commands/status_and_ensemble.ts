@@ -4,11 +4,11 @@ import { wrongUsage } from "../../lib/kit/errors.ts";
 import { parseDuration } from "../../lib/kit/flags.ts";
 import {
   delayHelp,
-  nodeActionNames,
-  nodeActions,
   runningDataDirHelp,
+  serverActionNames,
+  serverActions,
   undoneStates,
-} from "../../lib/servers/node_actions.ts";
+} from "../../lib/servers/server_actions.ts";
 import { defineCommand } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 
@@ -34,7 +34,7 @@ export const statusCommand = defineCommand({
   },
 });
 
-const actions = [...nodeActionNames, "status", "down"];
+const actions = [...serverActionNames, "status", "down"];
 
 export const ensembleCommand = defineCommand({
   name: "ensemble",
@@ -50,7 +50,7 @@ export const ensembleCommand = defineCommand({
     { name: "id", kind: ["leader"], optional: true, repeats: true },
   ],
   details: [
-    ...Object.entries(nodeActions).map(([name, { about }]) => `  ${name.padEnd(8)}${about}`),
+    ...Object.entries(serverActions).map(([name, { about }]) => `  ${name.padEnd(8)}${about}`),
     "  status  Show the state of each server",
     "  down    Stop the whole ensemble",
     "",
@@ -66,7 +66,7 @@ export const ensembleCommand = defineCommand({
         `ensemble has no action ${JSON.stringify(action)}; its actions are ${actions.join(", ")}`,
       );
     }
-    const takesIds = Object.hasOwn(nodeActions, action);
+    const takesIds = Object.hasOwn(serverActions, action);
     if (takesIds !== call.operands.length > 1 && !Object.hasOwn(undoneStates, action)) {
       throw wrongUsage(
         `ensemble ${action} ${takesIds ? "needs the id of a server, or leader" : "takes no id"}`,

@@ -4,12 +4,12 @@ import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
 import {
   fetchEnsembleState,
-  runNodeAction,
+  runServerAction,
   showEnsemble,
   stopLocalEnsemble,
 } from "../../lib/servers/ensemble_orders.ts";
-import type { NodeAction } from "../../lib/servers/node_actions.ts";
-import { hasSettled } from "../../lib/servers/node_view.ts";
+import type { ServerAction } from "../../lib/servers/server_actions.ts";
+import { hasSettled } from "../../lib/servers/server_view.ts";
 import type { ServersAnswer } from "../../lib/servers/servers_answer.ts";
 import { askStatus } from "../../lib/servers/status_answer.ts";
 import type { Answer, Shell } from "../shell_command.ts";
@@ -41,7 +41,11 @@ export async function runEnsembleAction(order: Order, isJson: boolean, shell: Sh
   const dataDir = await chooseShellEnsemble(shell.session.servers, order.dataDir);
   if (action === "status") return await print(await showEnsemble(dataDir), isJson, shell);
   if (action === "down") return await print(await stopLocalEnsemble(dataDir), isJson, shell);
-  const answer = await print(await runNodeAction(dataDir, action as NodeAction, ids, delayMs), isJson, shell);
+  const answer = await print(
+    await runServerAction(dataDir, action as ServerAction, ids, delayMs),
+    isJson,
+    shell,
+  );
   shell.onFault();
   // Wait for the election to finish. Otherwise the next line of a script would find no leader.
   const endMs = performance.now() + settleMaxMs;

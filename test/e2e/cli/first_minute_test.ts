@@ -26,18 +26,18 @@ test("the README's example of the shell works as pasted, and does what its comme
   expect((await shell.ended).code).toBe(0);
   await shell.line(/\] quit$/);
   const printed = shell.screen.lines.filter((line) =>
-    /^(Created|node|alive|dataLength|Deleted)\b/.test(line)
+    /^(Created|server|alive|dataLength|Deleted)\b/.test(line)
   );
   expect(printed).toEqual([
     "Created /app",
     "Created /app/me",
     "Created /app/job-0000000001",
     "Created /app/cache",
-    expect.stringMatching(/^node \d is killed$/),
+    expect.stringMatching(/^server \d is killed$/),
     "alive",
     "dataLength = 5",
     expect.stringMatching(/^Deleted 4 znodes/),
-    expect.stringMatching(/^node \d is started/),
+    expect.stringMatching(/^server \d is started/),
   ]);
   expect(shell.screen.lines).toContainEqual(expect.stringMatching(/ NodeDeleted \/app\/me$/));
 });
@@ -120,7 +120,7 @@ test.if(hasOwnNetwork)("commands in another directory find the ensemble on the d
   const [[status, ...out], err] = [run.out.split("\n"), run.err];
   const dataDir = join(home, "zoon-ensemble");
   expect(JSON.parse(status).servers).toHaveLength(3);
-  const killed = [1, 2, 3].map((id) => `node ${id} is killed`);
+  const killed = [1, 2, 3].map((id) => `server ${id} is killed`);
   expect(out).toEqual(["Created /a", "1", ...killed, `the ensemble in ${dataDir} is down`, ""]);
   const using = `zoon: using the ensemble in ${dataDir}\n`;
   const refusal = `zoon: there is no ensemble in ./zoon-ensemble: "${

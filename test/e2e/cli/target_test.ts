@@ -90,7 +90,7 @@ const runWrite = (line: string) => async (way: Way) => {
   return readOutcome({ ...result, out: "" });
 };
 
-/** Runs a command that slows node 1 down. @returns The ensemble that it hit. */
+/** Runs a command that slows server 1 down. @returns The ensemble that it hit. */
 const runFault = (line: string) => async (way: Way) => {
   const result = await zoon(line, way);
   if (result.code !== 0) return readOutcome(result);

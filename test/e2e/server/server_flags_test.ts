@@ -161,7 +161,7 @@ describe("with a running ensemble", () => {
       0,
       '{"command":"slow",…takes 9 ms longer"}]}',
     ],
-    ["zoon ensemble fast --data-dir $DIR", 0, "…node 2…"],
+    ["zoon ensemble fast --data-dir $DIR", 0, "…server 2…"],
     [
       "zoon ensemble 1 --observers 1 --fresh --base-port $PORT",
       1,

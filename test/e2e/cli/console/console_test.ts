@@ -139,7 +139,7 @@ describe("over HTTP", () => {
   test("a console without --write changes nothing", async () => {
     const page = await Console.start();
     expect((await page.post("write", { op: "create", path: "/no", data: "" })).status).toBe(403);
-    expect((await page.post("server", { action: "kill", node: 1 })).status).toBe(403);
+    expect((await page.post("server", { action: "kill", id: 1 })).status).toBe(403);
     expect(await isThere("/no")).toBe(false);
     await page.run.stop();
   });

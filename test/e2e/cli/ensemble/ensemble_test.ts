@@ -94,12 +94,12 @@ describe("three servers", () => {
 
     expect(await ensemble.order("kill", "leader")).toEqual({
       code: 0,
-      out: `node ${leader} is killed\n`,
+      out: `server ${leader} is killed\n`,
       err: "",
     });
     const next = await otherLeader(ensemble);
-    await ensemble.line(new RegExp(`^\\S+ node ${next} leader at zxid 0x[0-9a-f]+$`));
-    await ensemble.line(new RegExp(`^\\S+ node ${leader} down: killed$`));
+    await ensemble.line(new RegExp(`^\\S+ server ${next} leader at zxid 0x[0-9a-f]+$`));
+    await ensemble.line(new RegExp(`^\\S+ server ${leader} down: killed$`));
     const asked = await zoon("status", "-s", ensemble.hosts);
     expect(asked.out).toMatch(/^127\.0\.0\.1:\d+ leads, with 1 follower in step\.$/m);
     expect(asked.out).toMatch(/^127\.0\.0\.1:\d+: connection refused/m);
@@ -107,7 +107,7 @@ describe("three servers", () => {
 
     expect(await ensemble.order("start", String(leader))).toEqual({
       code: 0,
-      out: `node ${leader} is started: follower\n`,
+      out: `server ${leader} is started: follower\n`,
       err: "",
     });
     expect((await ensemble.status()).leader).toBe(next);
@@ -118,7 +118,7 @@ describe("three servers", () => {
       out: `the ensemble in ${ensemble.dataDir} is down\n`,
     });
     expect(await ensemble.ended).toMatchObject({ code: 0 });
-    expect(ensemble.out).toEndWith(" all nodes are down\n");
+    expect(ensemble.out).toEndWith(" all servers are down\n");
     expect(ensemble.err).toBe("");
   });
 
@@ -127,7 +127,7 @@ describe("three servers", () => {
     const { leader } = ensemble;
     expect(await ensemble.order("cut", "leader")).toMatchObject({
       code: 0,
-      out: `node ${leader} is cut off from the others\n`,
+      out: `server ${leader} is cut off from the others\n`,
     });
     const next = await otherLeader(ensemble);
     // It runs and takes connections, but serves no clients.
@@ -135,7 +135,7 @@ describe("three servers", () => {
     await until("it to step down", async () => looks.test((await ensemble.order("status")).out) || undefined);
     expect((await ensemble.order("cut", String(leader))).code).toBe(1);
     expect((await ensemble.order("heal", String(leader))).code).toBe(0);
-    await ensemble.line(new RegExp(`^\\S+ node ${leader} follower at zxid 0x[0-9a-f]+$`));
+    await ensemble.line(new RegExp(`^\\S+ server ${leader} follower at zxid 0x[0-9a-f]+$`));
     expect((await ensemble.status()).leader).toBe(next);
     await ensemble.stop();
   });
@@ -163,7 +163,7 @@ describe("three servers", () => {
     const ensemble = await launch();
     const others = [1, 2, 3].filter((id) => id !== ensemble.leader).map(String);
     expect((await ensemble.order("stop", ...others)).out).toBe(
-      others.map((id) => `node ${id} is stopped\n`).join(""),
+      others.map((id) => `server ${id} is stopped\n`).join(""),
     );
     // The leader steps down when it notices that they are missing.
     await until("the leader to step down", async () => (await ensemble.status()).leader === null);
@@ -175,7 +175,7 @@ describe("three servers", () => {
   });
 });
 
-test("observers follow without a vote, settings reach every node, and --json prints one object for each event", async () => {
+test("observers follow without a vote, settings reach every server, and --json prints one object for each event", async () => {
   const dataDir = makeTempPath();
   const words = ["--observers", "1", "--set", "snapCount=1234", "--json"];
   const run = startZoon(["ensemble", "1", ...words, "--base-port", "0", "--data-dir", dataDir]);
@@ -200,7 +200,7 @@ test("observers follow without a vote, settings reach every node, and --json pri
   expect(events.at(-1)).toMatchObject({ event: "stopped" });
 });
 
-describe("nodes end with their launcher", () => {
+describe("servers end with their launcher", () => {
   test("even if that is killed and one of them is paused, and the next start finds all acknowledged writes", async () => {
     const ensemble = await launch();
     await using zk = await connect(ensemble.hosts);
@@ -287,12 +287,12 @@ describe("the directory", () => {
 test("busy ports are named with their processes and the remedy, and no files stay behind", async () => {
   const { server, port } = await takePort();
   const dataDir = makeTempPath();
-  // The busy port is the client port of node 2.
+  // The busy port is the client port of server 2.
   const { code, out, err } = await zoon("ensemble", "--base-port", String(port - 1), "--data-dir", dataDir);
   server.close();
   expect(code).toBe(1);
   expect(out).toBe("");
-  expect(err).toContain(`port ${port} (node 2, clients) is used by process ${process.pid} (`);
+  expect(err).toContain(`port ${port} (server 2, clients) is used by process ${process.pid} (`);
   expect(err).toMatch(/\nor use other ports: .+ ensemble --data-dir \S+ --base-port \d+\n$/);
   expect(existsSync(dataDir)).toBe(false);
 });
@@ -327,10 +327,10 @@ test("on a terminal a table is kept up to date, with a line for each event above
     rows: 60,
     env: { NO_COLOR: "1" },
   });
-  const tableLines = (lines: string[]) => lines.filter((line) => /^ +[123] {2}(?!participant)/.test(line));
+  const tableLines = (lines: string[]) => lines.filter((line) => /^ +[123] {2}(?!voter)/.test(line));
   await terminal.line(/^ready /);
   await terminal.until(
-    "three nodes with numbers",
+    "three servers with numbers",
     ({ lines }) =>
       tableLines(lines).filter((line) => /0x[0-9a-f]+ +0 +\d+ MB +\d+ {2}127/.test(line)).length === 3,
   );
@@ -339,11 +339,11 @@ test("on a terminal a table is kept up to date, with a line for each event above
   await terminal.line(new RegExp(`^ +${victim}  down .* killed$`));
   expect(tableLines(terminal.screen.lines)).toHaveLength(3);
   const { lines } = terminal.screen;
-  expect(lines.findLastIndex((line) => line.includes(`node ${victim} down: killed`)))
-    .toBeLessThan(lines.findIndex((line) => line.startsWith("node  state")));
+  expect(lines.findLastIndex((line) => line.includes(`server ${victim} down: killed`)))
+    .toBeLessThan(lines.findIndex((line) => line.startsWith("server  state")));
   terminal.signal("SIGINT");
   expect(await terminal.ended).toMatchObject({ code: 0 });
-  expect(terminal.screen.lines.filter((line) => line.startsWith("node  state"))).toHaveLength(1);
+  expect(terminal.screen.lines.filter((line) => line.startsWith("server  state"))).toHaveLength(1);
   await terminal.end();
 });
 
@@ -368,7 +368,7 @@ test.skipIf(process.platform !== "linux")(
     await terminal.line(/^ready /);
     await zoon("ensemble", "down", "--data-dir", dataDir);
     await terminal.ended;
-    expect(terminal.screen.lines.filter((line) => line.startsWith("node  state"))).toEqual([]);
+    expect(terminal.screen.lines.filter((line) => line.startsWith("server  state"))).toEqual([]);
     await terminal.end();
   },
 );

@@ -7,7 +7,7 @@ import { until } from "../../../kit/wait.ts";
 import { runZoon, startZoon } from "../../../kit/zoon.ts";
 
 test.each([["kill", "start"], ["pause", "resume"], ["cut", "heal"]])(
-  "after %s of two of three nodes, the advice is %s",
+  "after %s of two of three servers, the advice is %s",
   async (fault, remedy) => {
     const dataDir = makeTempPath();
     const ensemble = startZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir]);

@@ -24,7 +24,7 @@ test("the command has the output and the exit code, and can kill the leader from
   const script = 'cd / && "$ZOON" ensemble kill leader && "$ZOON" shell ls / && exit 7';
   const run = start("ensemble -- sh -c", script);
   expect((await run.ended).code).toBe(7);
-  expect(run.out).toMatch(/^node \d is killed\n\[zookeeper\]\n$/);
+  expect(run.out).toMatch(/^server \d is killed\n\[zookeeper\]\n$/);
   expect(run.files()).toEqual([]);
 });
 

@@ -193,7 +193,7 @@ describe("a run with faults", () => {
     readonly behaviour?: Behaviour;
   }
 
-  /** Node 2 of three leads. @returns Also the commands that the launcher got. */
+  /** Server 2 of three leads. @returns Also the commands that the launcher got. */
   async function runWithFaults(words: string, { missing = 0, refused, behaviour }: Trouble = {}) {
     const nodes = [1, 2, 3].map((id) => ({ id, state: id === 2 ? "leader" : "follower" }));
     const commands: string[] = [];

@@ -18,10 +18,10 @@ import {
   summarizeEnsemble,
 } from "../../../../cli/console/web/ensemble_state.ts";
 
-const server = (node: number, state: string, more: Partial<ServerView> = {}) =>
+const server = (localId: number, state: string, more: Partial<ServerView> = {}) =>
   ({
-    server: `127.0.0.1:${2180 + node}`,
-    node,
+    server: `127.0.0.1:${2180 + localId}`,
+    localId,
     part: "voter",
     state,
     samples: [],

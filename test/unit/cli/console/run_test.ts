@@ -88,7 +88,7 @@ test.each(
   expect(await page.ask("/api/znode?path=/", undefined, { host: "zk.example:99999" })).toBe(200);
   expect([
     await page.ask("/api/write", create),
-    await page.ask("/api/server", { action: "kill", node: 1 }),
+    await page.ask("/api/server", { action: "kill", id: 1 }),
     await page.ask("/api/preview", { op: "undelete", path: "/a" }),
     await page.ask("/api/znode?path=/a"),
   ]).toEqual([...statuses]);

@@ -1,7 +1,11 @@
-import type { NodeState, NodeView } from "../../../../cli/lib/servers/node_view.ts";
+import type { LocalServerState, LocalServerView } from "../../../../cli/lib/servers/server_view.ts";
 
-/** A node for tests. */
-export function view(id: number, state: NodeState, more: Partial<NodeView> = {}): NodeView {
+/** A server for tests. */
+export function view(
+  id: number,
+  state: LocalServerState,
+  more: Partial<LocalServerView> = {},
+): LocalServerView {
   const down = state === "down";
   return {
     id,

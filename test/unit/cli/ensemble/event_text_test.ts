@@ -13,22 +13,22 @@ const lines = (event: LauncherEvent) => formatEventLines(event, { wallMs, hints:
 
 describe("events", () => {
   test("are one line each, with the time", () => {
-    expect(lines({ event: "node", node: view(2, "follower") })).toEqual([
-      "03:04:05.006 node 2 follower at zxid 0x100000000",
+    expect(lines({ event: "server", server: view(2, "follower") })).toEqual([
+      "03:04:05.006 server 2 follower at zxid 0x100000000",
     ]);
-    expect(lines({ event: "node", node: view(2, "looking") })).toEqual(["03:04:05.006 node 2 looking"]);
-    expect(lines({ event: "node", node: view(2, "down", { reason: "ended by SIGKILL" }) })).toEqual([
-      "03:04:05.006 node 2 down: ended by SIGKILL",
+    expect(lines({ event: "server", server: view(2, "looking") })).toEqual(["03:04:05.006 server 2 looking"]);
+    expect(lines({ event: "server", server: view(2, "down", { reason: "ended by SIGKILL" }) })).toEqual([
+      "03:04:05.006 server 2 down: ended by SIGKILL",
     ]);
     expect(lines({ event: "notice", message: "one\ntwo" })).toEqual(["03:04:05.006 one", "03:04:05.006 two"]);
     expect(lines({ event: "stopping", reason: "SIGINT" })).toEqual([
-      "03:04:05.006 stopping all nodes: SIGINT",
+      "03:04:05.006 stopping all servers: SIGINT",
     ]);
   });
 
-  test("show the log of a node without control characters", () => {
+  test("show the log of a server without control characters", () => {
     const reason = "ended with code 1: \x1b[2Jboo";
-    const [line] = formatEventLines({ event: "node", node: view(1, "down", { reason }) }, {
+    const [line] = formatEventLines({ event: "server", server: view(1, "down", { reason }) }, {
       wallMs,
       hints: () => [],
       paint: colored,
@@ -53,8 +53,11 @@ describe("events", () => {
 
 test("plain displays write whole lines without colours", () => {
   let out = "";
-  createPlainDisplay((text) => out += text, () => []).reportEvent({ event: "node", node: view(1, "leader") });
-  expect(out).toMatch(/^\d\d:\d\d:\d\d\.\d{3} node 1 leader at zxid 0x100000000\n$/);
+  createPlainDisplay((text) => out += text, () => []).reportEvent({
+    event: "server",
+    server: view(1, "leader"),
+  });
+  expect(out).toMatch(/^\d\d:\d\d:\d\d\.\d{3} server 1 leader at zxid 0x100000000\n$/);
 });
 
 test("JSON displays write one object per line", () => {
@@ -62,7 +65,7 @@ test("JSON displays write one object per line", () => {
   let out = "";
   const json = createJsonDisplay((text) => out += text);
   json.reportEvent({ event: "ensemble", layout, dataDir: "./e" });
-  json.reportEvent({ event: "node", node: view(1, "down", { reason: "killed" }) });
+  json.reportEvent({ event: "server", server: view(1, "down", { reason: "killed" }) });
   json.reportEvent({
     event: "ready",
     connectionString: "127.0.0.1:2181",

@@ -5,7 +5,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import {
-  nodePaths,
+  serverPaths,
   writeEnsemble,
   writeMissingFiles,
 } from "../../../../cli/lib/servers/ensemble_directory.ts";
@@ -13,7 +13,7 @@ import { readPid } from "../../../../cli/lib/kit/running_ensemble.ts";
 import { Launcher } from "../../../../cli/ensemble/launcher.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { type Layout, planLayout } from "../../../../cli/lib/servers/layout.ts";
-import type { NodeState } from "../../../../cli/lib/servers/node_view.ts";
+import type { LocalServerState } from "../../../../cli/lib/servers/server_view.ts";
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
 import { reserveBasePort } from "../../../../cli/ensemble/ports.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
@@ -36,7 +36,7 @@ afterEach(async () => {
   await ensemble.launcher.stop("end of test");
 });
 
-/** Two voters and an observer; node 2 leads. */
+/** Two voters and an observer; server 2 leads. */
 class TestEnsemble {
   readonly layout: Layout;
   readonly launcher: Launcher;
@@ -65,7 +65,7 @@ class TestEnsemble {
   }
 
   setMode(id: number, mode: string): void {
-    writeFileSync(join(nodePaths(directory, id).home, "mode"), mode);
+    writeFileSync(join(serverPaths(directory, id).home, "mode"), mode);
   }
 
   /** Waits for an event; the test's own limit ends the wait. */
@@ -76,10 +76,10 @@ class TestEnsemble {
     }
   }
 
-  /** Waits until a node has been in this state. */
-  untilState(id: number, state: NodeState): Promise<LauncherEvent> {
+  /** Waits until a server has been in this state. */
+  untilState(id: number, state: LocalServerState): Promise<LauncherEvent> {
     return this.until((event) =>
-      event.event === "node" && event.node.id === id && event.node.state === state
+      event.event === "server" && event.server.id === id && event.server.state === state
     );
   }
 
@@ -95,7 +95,7 @@ class TestEnsemble {
     return reply.results.map(({ done, message }) => `${done ? "" : "not done: "}${message}`);
   }
 
-  async states(): Promise<NodeState[]> {
+  async states(): Promise<LocalServerState[]> {
     const reply = await this.launcher.handle({ command: "status" });
     if (reply.kind !== "status") throw new Error(reply.kind);
     return reply.nodes.map(({ state }) => state);
@@ -108,33 +108,38 @@ function kernelState(pid: number): string {
 }
 
 describe("an ensemble", () => {
-  slowTest("is ready once all nodes serve, has a pid file each, and stops with its leader last", async () => {
-    const { launcher, events } = ensemble;
-    ensemble.setMode(3, "looking");
-    launcher.start();
-    await ensemble.untilState(3, "looking");
-    await ensemble.untilState(2, "leader");
-    expect(events.some(({ event }) => event === "ready")).toBe(false);
-    ensemble.setMode(3, "observer");
-    expect(await ensemble.untilReady()).toMatchObject({ leader: 2, dataDir: directory });
-    expect(await ensemble.states()).toEqual(["follower", "leader", "observer"]);
-    for (const id of [1, 2, 3]) expect(readPid(nodePaths(directory, id).pidFile)).toBeGreaterThan(0);
+  slowTest(
+    "is ready once all servers serve, has a pid file each, and stops with its leader last",
+    async () => {
+      const { launcher, events } = ensemble;
+      ensemble.setMode(3, "looking");
+      launcher.start();
+      await ensemble.untilState(3, "looking");
+      await ensemble.untilState(2, "leader");
+      expect(events.some(({ event }) => event === "ready")).toBe(false);
+      ensemble.setMode(3, "observer");
+      expect(await ensemble.untilReady()).toMatchObject({ leader: 2, dataDir: directory });
+      expect(await ensemble.states()).toEqual(["follower", "leader", "observer"]);
+      for (const id of [1, 2, 3]) expect(readPid(serverPaths(directory, id).pidFile)).toBeGreaterThan(0);
 
-    await launcher.stop("SIGINT");
-    expect(await launcher.done).toBe("stopped");
-    const downs = events.flatMap((event) =>
-      event.event === "node" && event.node.state === "down" ? [`${event.node.id} ${event.node.reason}`] : []
-    );
-    expect(downs).toEqual(["3 stopped", "1 stopped", "2 stopped"]);
-    expect(events.at(-1)).toEqual({ event: "stopped" });
-    for (const id of [1, 2, 3]) expect(existsSync(nodePaths(directory, id).pidFile)).toBe(false);
-  });
+      await launcher.stop("SIGINT");
+      expect(await launcher.done).toBe("stopped");
+      const downs = events.flatMap((event) =>
+        event.event === "server" && event.server.state === "down"
+          ? [`${event.server.id} ${event.server.reason}`]
+          : []
+      );
+      expect(downs).toEqual(["3 stopped", "1 stopped", "2 stopped"]);
+      expect(events.at(-1)).toEqual({ event: "stopped" });
+      for (const id of [1, 2, 3]) expect(existsSync(serverPaths(directory, id).pidFile)).toBe(false);
+    },
+  );
 
   slowTest("stops the former leader last, even if it has stepped down by then", async () => {
     const { launcher, events } = ensemble;
     launcher.start();
     await ensemble.untilReady();
-    const slow = join(nodePaths(directory, 1).home, "slow");
+    const slow = join(serverPaths(directory, 1).home, "slow");
     writeFileSync(slow, "");
     const stopped = launcher.stop("SIGINT");
     await ensemble.untilState(3, "down");
@@ -142,85 +147,87 @@ describe("an ensemble", () => {
     await ensemble.untilState(2, "looking");
     rmSync(slow);
     await stopped;
-    expect(events.filter((event) => event.event === "node" && event.node.state === "down")).toHaveLength(3);
+    expect(events.filter((event) => event.event === "server" && event.server.state === "down")).toHaveLength(
+      3,
+    );
   });
 
-  slowTest("continues without a node that has ended by itself, and shows the end of its log", async () => {
-    writeFileSync(join(nodePaths(directory, 1).home, "fail"), "");
+  slowTest("continues without a server that has ended by itself, and shows the end of its log", async () => {
+    writeFileSync(join(serverPaths(directory, 1).home, "fail"), "");
     ensemble.launcher.start();
     expect(await ensemble.untilState(1, "down")).toMatchObject({
-      node: { reason: "ended with code 3: The disk is on fire" },
+      server: { reason: "ended with code 3: The disk is on fire" },
     });
     expect(await ensemble.untilReady()).toMatchObject({ leader: 2 });
-    rmSync(join(nodePaths(directory, 1).home, "fail"));
-    expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
+    rmSync(join(serverPaths(directory, 1).home, "fail"));
+    expect(await ensemble.order("start", "1")).toEqual(["server 1 is started: follower"]);
   });
 
   test("looks for the reason of an end only in the log of the last run", async () => {
-    const { home, log } = nodePaths(directory, 1);
+    const { home, log } = serverPaths(directory, 1);
     writeFileSync(log, "2026-01-01T00:00:00.000Z ERROR Long ago\n");
     writeFileSync(join(home, "quit"), "");
     ensemble.launcher.start();
-    expect(await ensemble.untilState(1, "down")).toMatchObject({ node: { reason: "ended with code 3" } });
+    expect(await ensemble.untilState(1, "down")).toMatchObject({ server: { reason: "ended with code 3" } });
   });
 
-  test("has failed if no node starts", async () => {
-    for (const id of [1, 2, 3]) writeFileSync(join(nodePaths(directory, id).home, "fail"), "");
+  test("has failed if no server starts", async () => {
+    for (const id of [1, 2, 3]) writeFileSync(join(serverPaths(directory, id).home, "fail"), "");
     ensemble.launcher.start();
     expect(await ensemble.launcher.done).toBe("failed");
   });
 });
 
 describe("commands", () => {
-  slowTest("kill, stop and start nodes, by id or by the word leader", async () => {
+  slowTest("kill, stop and start servers, by id or by the word leader", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
-    expect(await ensemble.order("kill", "leader", "3")).toEqual(["node 2 is killed", "node 3 is killed"]);
-    expect(await ensemble.order("stop", "1")).toEqual(["node 1 is stopped"]);
+    expect(await ensemble.order("kill", "leader", "3")).toEqual(["server 2 is killed", "server 3 is killed"]);
+    expect(await ensemble.order("stop", "1")).toEqual(["server 1 is stopped"]);
     expect(await ensemble.states()).toEqual(["down", "down", "down"]);
     expect(await ensemble.order("start", "1", "2")).toEqual([
-      "node 1 is started: follower",
-      "node 2 is started: leader",
+      "server 1 is started: follower",
+      "server 2 is started: leader",
     ]);
     expect(await ensemble.states()).toEqual(["follower", "leader", "down"]);
   });
 
-  slowTest("start gives a node its files again if its directory was removed", async () => {
+  slowTest("start gives a server its files again if its directory was removed", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     await ensemble.order("kill", "1");
-    const { data, config } = nodePaths(directory, 1);
+    const { data, config } = serverPaths(directory, 1);
     const planned = readFileSync(config, "utf8");
     for (const path of [data, config]) rmSync(path, { recursive: true });
     expect(await ensemble.order("start", "1")).toEqual([
-      "node 1 is started: follower. Its data directory was missing, so it started empty",
+      "server 1 is started: follower. Its data directory was missing, so it started empty",
     ]);
     expect([join(data, "myid"), config].map((path) => readFileSync(path, "utf8"))).toEqual(["1\n", planned]);
   });
 
-  test("tell for each node why they cannot be carried out", async () => {
+  test("tell for each server why they cannot be carried out", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
-    const pid = readPid(nodePaths(directory, 1).pidFile);
+    const pid = readPid(serverPaths(directory, 1).pidFile);
     expect(await ensemble.order("start", "1")).toEqual([
-      `not done: node 1 is already running (follower, process ${pid})`,
+      `not done: server 1 is already running (follower, process ${pid})`,
     ]);
-    expect(await ensemble.order("resume", "1")).toEqual(["not done: node 1 is not paused"]);
+    expect(await ensemble.order("resume", "1")).toEqual(["not done: server 1 is not paused"]);
     await ensemble.order("kill", "1");
     expect(await ensemble.order("pause", "1", "3")).toEqual([
-      "not done: node 1 is down: use start to bring it back",
-      "node 3 is paused",
+      "not done: server 1 is down: use start to bring it back",
+      "server 3 is paused",
     ]);
-    expect(await ensemble.order("pause", "3")).toEqual(["not done: node 3 is already paused"]);
+    expect(await ensemble.order("pause", "3")).toEqual(["not done: server 3 is already paused"]);
     expect(await ensemble.order("start", "3")).toEqual([
-      "not done: node 3 is paused: use resume to unpause it",
+      "not done: server 3 is paused: use resume to unpause it",
     ]);
     expect(await ensemble.order("kill", "3", "4")).toEqual([
-      "refused: there is no node 4: the nodes are 1, 2, 3",
+      "refused: there is no server 4: the servers are 1, 2, 3",
     ]);
   });
 
-  slowTest("do not start a node whose port another process uses, and name that process", async () => {
+  slowTest("do not start a server whose port another process uses, and name that process", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     await ensemble.order("stop", "1");
@@ -229,20 +236,20 @@ describe("commands", () => {
     await new Promise<void>((done) => other.listen(electionPort, "127.0.0.1", done));
     const [answer] = await ensemble.order("start", "1");
     expect(answer).toStartWith(
-      `not done: node 1 cannot start: port ${electionPort} (node 1, elections) is used by `,
+      `not done: server 1 cannot start: port ${electionPort} (server 1, elections) is used by `,
     );
     await new Promise((done) => other.close(done));
-    expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
+    expect(await ensemble.order("start", "1")).toEqual(["server 1 is started: follower"]);
   });
 
-  slowTest("to start the same node twice at once start it once", async () => {
+  slowTest("to start the same server twice at once start it once", async () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     await ensemble.order("stop", "1");
     const answers = await Promise.all([ensemble.order("start", "1"), ensemble.order("start", "1")]);
     expect(answers.flat().sort()).toEqual([
-      "node 1 is started: follower",
       expect.stringMatching(/^not done: /),
+      "server 1 is started: follower",
     ]);
   });
 
@@ -251,14 +258,14 @@ describe("commands", () => {
     async () => {
       ensemble.launcher.start();
       await ensemble.untilReady();
-      const pid = readPid(nodePaths(directory, 1).pidFile)!;
-      expect(await ensemble.order("pause", "1")).toEqual(["node 1 is paused"]);
+      const pid = readPid(serverPaths(directory, 1).pidFile)!;
+      expect(await ensemble.order("pause", "1")).toEqual(["server 1 is paused"]);
       await until("the process to stop", () => kernelState(pid) === "T");
       expect((await ensemble.states())[0]).toBe("paused");
-      expect(await ensemble.order("resume", "1")).toEqual(["node 1 is resumed"]);
+      expect(await ensemble.order("resume", "1")).toEqual(["server 1 is resumed"]);
       expect((await ensemble.states())[0]).toBe("follower");
       await ensemble.order("pause", "1");
-      expect(await ensemble.order("stop", "1")).toEqual(["node 1 is stopped"]);
+      expect(await ensemble.order("stop", "1")).toEqual(["server 1 is stopped"]);
     },
   );
 
@@ -272,9 +279,9 @@ describe("commands", () => {
   });
 });
 
-slowTest("a node that was killed from outside is down, with the name of the signal", async () => {
+slowTest("a server that was killed from outside is down, with the name of the signal", async () => {
   ensemble.launcher.start();
   await ensemble.untilReady();
-  process.kill(readPid(nodePaths(directory, 1).pidFile)!, "SIGKILL");
-  expect(await ensemble.untilState(1, "down")).toMatchObject({ node: { reason: "ended by SIGKILL" } });
+  process.kill(readPid(serverPaths(directory, 1).pidFile)!, "SIGKILL");
+  expect(await ensemble.untilState(1, "down")).toMatchObject({ server: { reason: "ended by SIGKILL" } });
 });

@@ -33,20 +33,20 @@ describe("the live table", () => {
     const { live, screen } = display();
     live.reportEvent(ready);
     const bannerLength = screen.lines.length;
-    live.reportEvent({ event: "node", node: view(1, "looking") });
+    live.reportEvent({ event: "server", server: view(1, "looking") });
     live.show([view(1, "leader"), view(2, "follower")]);
-    live.reportEvent({ event: "node", node: view(2, "down", { reason: "killed" }) });
+    live.reportEvent({ event: "server", server: view(2, "down", { reason: "killed" }) });
     live.show([
       view(1, "leader", { zxid: "0x100000001", connections: 2 }),
       view(2, "down", { reason: "killed" }),
     ]);
     expect(screen.lines.slice(bannerLength)).toEqual([
-      "03:04:05.067 node 1 looking",
-      "03:04:05.067 node 2 down: killed",
+      "03:04:05.067 server 1 looking",
+      "03:04:05.067 server 2 down: killed",
       "",
-      "node  state   zxid         connections    RSS   pid  clients",
-      "   1  leader  0x100000001            2  50 MB  4001  127.0.0.1:2181",
-      "   2  down                                           127.0.0.1:2182  killed",
+      "server  state   zxid         connections    RSS   pid  clients",
+      "     1  leader  0x100000001            2  50 MB  4001  127.0.0.1:2181",
+      "     2  down                                           127.0.0.1:2182  killed",
     ]);
   });
 
@@ -68,7 +68,7 @@ describe("the live table", () => {
     const flat = display(100, 3);
     flat.live.show([view(1, "leader"), view(2, "follower")]);
     flat.live.reportEvent({ event: "stopped" });
-    expect(flat.screen.lines).toEqual(["03:04:05.067 all nodes are down"]);
+    expect(flat.screen.lines).toEqual(["03:04:05.067 all servers are down"]);
   });
 
   test("replaces lines that a narrower terminal has wrapped", () => {
@@ -80,7 +80,7 @@ describe("the live table", () => {
     const broken = before.filter((length) => length > 50).length;
     screen.write("\r\n".repeat(broken));
     live.onResize();
-    expect(screen.lines.filter((line) => line.startsWith("node "))).toHaveLength(1);
+    expect(screen.lines.filter((line) => line.startsWith("server "))).toHaveLength(1);
   });
 });
 
@@ -90,7 +90,7 @@ describe("the start", () => {
     const { live, screen } = display(80, 24, layout);
     const nodes = layout.nodes.map(({ id }) => view(id, id === 3 ? "leader" : "follower"));
     live.reportEvent({ event: "ensemble", layout, dataDir: "/e" });
-    for (const node of nodes) live.reportEvent({ event: "node", node });
+    for (const server of nodes) live.reportEvent({ event: "server", server });
     live.show(nodes);
     live.reportEvent(ready);
     return [...screen.lines];
@@ -104,7 +104,7 @@ describe("the start", () => {
       "Console  http://127.0.0.1:2480/",
       "Data     /e",
       "",
-      "Ctrl-C stops all nodes. In another terminal, in any directory, try:",
+      "Ctrl-C stops all servers. In another terminal, in any directory, try:",
       "  zoon shell create /hello world",
       "  zoon ensemble kill 3",
       "  zoon status",

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { ServerFinding } from "../../../../cli/lib/servers/server_report.ts";
 import { Monitor, type MonitorHost } from "../../../../cli/ensemble/monitor.ts";
-import type { Node } from "../../../../cli/ensemble/node.ts";
+import type { ServerProcess } from "../../../../cli/ensemble/server_process.ts";
 
 const refused: ServerFinding = { kind: "unreachable", problem: "connection refused", nothingListens: true };
 const mute: ServerFinding = { kind: "unreachable", problem: "does not answer", nothingListens: false };
@@ -21,7 +21,7 @@ const serving = (mode: "leader" | "follower", zxid = "0x1", connections = 0): Se
   },
 });
 
-/** Nodes whose processes and answers are what a test says, in a time of its own. */
+/** Servers whose processes and answers are what a test says, in a time of its own. */
 class World implements MonitorHost {
   readonly processes = [1, 2].map((id) => ({
     id,
@@ -33,16 +33,16 @@ class World implements MonitorHost {
     fsyncDelayMs: 0,
   }));
   readonly answers: ServerFinding[] = [refused, refused];
-  /** `node state`, as they come. */
+  /** `server state`, as they come. */
   readonly states: string[] = [];
-  /** Times at which node 1 was asked, in ms. */
+  /** Times at which server 1 was asked, in ms. */
   readonly askedAt: number[] = [];
   readonly monitor: Monitor;
   #nowMs = 0;
   #timers: { at: number; fire: () => void }[] = [];
 
   constructor() {
-    this.monitor = new Monitor(this.processes as unknown as Node[], (node, before) => {
+    this.monitor = new Monitor(this.processes as unknown as ServerProcess[], (node, before) => {
       if (node.state !== before.state) this.states.push(`${node.id} ${node.state}`);
     }, this);
   }
@@ -50,7 +50,7 @@ class World implements MonitorHost {
   now = () => this.#nowMs;
   rssBytes = () => 1024;
 
-  ask({ id }: Node): Promise<ServerFinding> {
+  ask({ id }: ServerProcess): Promise<ServerFinding> {
     if (id === 1) this.askedAt.push(this.#nowMs);
     return Promise.resolve(this.answers[id - 1]);
   }
@@ -90,7 +90,7 @@ class World implements MonitorHost {
 /** Promises that are resolved have been heard. */
 const settled = () => new Promise((done) => setImmediate(done));
 
-describe("a node", () => {
+describe("a server", () => {
   test("starts, looks for a leader and follows, with one event for each", async () => {
     const world = new World();
     world.start(1);
@@ -161,7 +161,7 @@ describe("a node", () => {
   });
 });
 
-test("nodes are polled often while something changes, and once a second once all serve clients", async () => {
+test("servers are polled often while something changes, and once a second once all serve clients", async () => {
   const world = new World();
   world.answers[0] = serving("leader");
   world.start(1);
@@ -176,7 +176,7 @@ test("nodes are polled often while something changes, and once a second once all
   expect(world.askedAt.length - before).toBe(5);
 });
 
-test("a node without a leader is polled once a second after a while", async () => {
+test("a server without a leader is polled once a second after a while", async () => {
   const world = new World();
   world.answers[0] = looking;
   world.start(1);
@@ -186,7 +186,7 @@ test("a node without a leader is polled once a second after a while", async () =
   expect(world.askedAt.length - before).toBe(10);
 });
 
-test("when a node ends, the others are polled at once", async () => {
+test("when a server ends, the others are polled at once", async () => {
   const world = new World();
   world.answers[0] = serving("follower");
   world.answers[1] = serving("leader");
@@ -199,7 +199,7 @@ test("when a node ends, the others are polled at once", async () => {
   expect(world.states.slice(-2)).toEqual(["2 down", "1 looking"]);
 });
 
-test("an answer from an earlier process of the node is ignored", async () => {
+test("an answer from an earlier process of the server is ignored", async () => {
   const world = new World();
   const late = Promise.withResolvers<ServerFinding>();
   world.ask = () => late.promise;

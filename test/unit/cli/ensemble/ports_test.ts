@@ -8,8 +8,8 @@ import {
   describeBusyPorts,
   findBusyPorts,
   findFreeBasePort,
-  type NodePort,
   reserveBasePort,
+  type ServerPort,
   suggestBasePorts,
 } from "../../../../cli/ensemble/ports.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
@@ -41,7 +41,7 @@ async function freeBase(): Promise<number> {
 }
 
 describe("findBusyPorts()", () => {
-  test("names each port that somebody listens on, with its node and use", async () => {
+  test("names each port that somebody listens on, with its server and use", async () => {
     const basePort = await freeBase();
     await take(basePort + 1);
     await take(basePort + 200);
@@ -85,14 +85,14 @@ test("reserveBasePort() takes no port that is reserved, although nothing listens
 });
 
 describe("describeBusyPorts()", () => {
-  const busy: NodePort[] = [1, 2, 3, 4, 5].map((id) => ({ port: 2180 + id, id, use: "clients" }));
+  const busy: ServerPort[] = [1, 2, 3, 4, 5].map((id) => ({ port: 2180 + id, id, use: "clients" }));
 
   test("names the process that uses a port if known, and the remedy", () => {
     const ownerOf = (port: number) => port === 2181 ? { pid: 999_999_999, name: "java" } : undefined;
     expect(describeBusyPorts(busy, { zoon: "zoon", retry: "zoon ensemble --base-port 3181", ownerOf })).toBe(
-      "port 2181 (node 1, clients) is used by process 999999999 (java)\n" +
-        "port 2182 (node 2, clients) is used by another process, or this user is not allowed to open it\n" +
-        "port 2183 (node 3, clients) is used by another process, or this user is not allowed to open it\n" +
+      "port 2181 (server 1, clients) is used by process 999999999 (java)\n" +
+        "port 2182 (server 2, clients) is used by another process, or this user is not allowed to open it\n" +
+        "port 2183 (server 3, clients) is used by another process, or this user is not allowed to open it\n" +
         "and 2 more ports are in use\n" +
         "Stop the processes that use them\n" +
         "or use other ports: zoon ensemble --base-port 3181",
@@ -100,12 +100,12 @@ describe("describeBusyPorts()", () => {
   });
 
   test.if(process.platform === "linux")(
-    "recognizes the node of another ensemble, and how to stop that",
+    "recognizes the server of another ensemble, and how to stop that",
     async () => {
       const directory = join(scratch, "other");
       mkdirSync(join(directory, "2"), { recursive: true });
       writeFileSync(join(directory, "ensemble.json"), "{}");
-      // Words are all that tells a process from another; this one has those of a node.
+      // Words are all that tells a process from another; this one has those of a server.
       const child = startProcess(
         ["/bin/sh", "-c", "echo up; read -r _", "server", `${directory}/2/zoo.cfg`],
         { keepsInputOpen: true },
@@ -113,7 +113,7 @@ describe("describeBusyPorts()", () => {
       await child.printed("up");
       const ownerOf = () => ({ pid: child.pid, name: "zoon" });
       expect(describeBusyPorts(busy.slice(0, 1), { zoon: "zoon", retry: undefined, ownerOf })).toBe(
-        `port 2181 (node 1, clients) is used by process ${child.pid} (zoon), node 2 of the ensemble in ${directory}\n` +
+        `port 2181 (server 1, clients) is used by process ${child.pid} (zoon), server 2 of the ensemble in ${directory}\n` +
           `Stop that ensemble: zoon ensemble down --data-dir ${directory}`,
       );
       await child.stop();

@@ -18,7 +18,7 @@ import {
   type ZkError,
   type ZooKeeper,
 } from "../../../../mod.ts";
-import { ReadContent } from "../../../../src/client/node_content.ts";
+import { ReadContent } from "../../../../src/client/znode_content.ts";
 
 const encoder = new TextEncoder();
 

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { chooseNodeDataDir } from "../../../../../cli/lib/server_files/target_data.ts";
+import { chooseMemberDataDir } from "../../../../../cli/lib/server_files/target_data.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
-test("the directory of a local ensemble stands for the node that wrote last", () => {
+test("the directory of a local ensemble stands for the server that wrote last", () => {
   const directory = join(makeTempDir(), "name [with] *");
   for (const [id, writtenS] of [[1, 100], [2, 300], [3, 200]]) {
     const data = join(directory, String(id), "data", "version-2");
@@ -12,7 +12,7 @@ test("the directory of a local ensemble stands for the node that wrote last", ()
     writeFileSync(join(data, "log.1"), "");
     utimesSync(join(data, "log.1"), writtenS, writtenS);
   }
-  expect(chooseNodeDataDir(directory)).toBe(directory);
+  expect(chooseMemberDataDir(directory)).toBe(directory);
   writeFileSync(join(directory, "ensemble.json"), "");
-  expect(chooseNodeDataDir(directory)).toBe(join(directory, "2", "data"));
+  expect(chooseMemberDataDir(directory)).toBe(join(directory, "2", "data"));
 });

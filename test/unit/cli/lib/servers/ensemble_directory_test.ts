@@ -2,9 +2,9 @@ import { beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
-  nodePaths,
-  previewNodeConfig,
+  previewServerZooCfg,
   readLayout,
+  serverPaths,
   wipeEnsemble,
   writeEnsemble,
 } from "../../../../../cli/lib/servers/ensemble_directory.ts";
@@ -61,35 +61,35 @@ describe("writeEnsemble()", () => {
   test("gives each node its zoo.cfg and myid, with absolute paths", () => {
     write();
     expect(readdirSync(directory).sort()).toEqual(["1", "2", "ensemble.json"]);
-    const { config, data } = nodePaths(directory, 2);
+    const { config, data } = serverPaths(directory, 2);
     expect(textOf(join(data, "myid"))).toBe("2\n");
     expect(textOf(config)).toContain(`\ndataDir=${data}\n`);
   });
 
   test("does not change existing files, edits by hand included", () => {
     write();
-    const { config, data } = nodePaths(directory, 1);
+    const { config, data } = serverPaths(directory, 1);
     const edited = `${textOf(config)}snapCount=77\n`;
     writeFileSync(config, edited);
     writeFileSync(join(data, "kept"), "");
-    rmSync(nodePaths(directory, 2).home, { recursive: true });
+    rmSync(serverPaths(directory, 2).home, { recursive: true });
     writeEnsemble(directory, two, []);
     expect(textOf(config)).toBe(edited);
     expect(existsSync(join(data, "kept"))).toBe(true);
-    expect(existsSync(nodePaths(directory, 2).config)).toBe(true);
+    expect(existsSync(serverPaths(directory, 2).config)).toBe(true);
   });
 
-  test("changes keys in existing files, to the text that previewNodeConfig() gives", () => {
+  test("changes keys in existing files, to the text that previewServerZooCfg() gives", () => {
     write();
-    const planned = previewNodeConfig(directory, two, two.nodes[0], [["tickTime", "100"]], two);
+    const planned = previewServerZooCfg(directory, two, two.nodes[0], [["tickTime", "100"]], two);
     writeEnsemble(directory, two, [["tickTime", "100"]]);
-    expect(textOf(nodePaths(directory, 1).config)).toBe(planned);
+    expect(textOf(serverPaths(directory, 1).config)).toBe(planned);
     expect(planned).toMatch(/^tickTime=100$/m);
   });
 
   test("moves ports in zoo.cfg and in the dynamic files that reconfigurations left", () => {
     write();
-    const { home, config } = nodePaths(directory, 1);
+    const { home, config } = serverPaths(directory, 1);
     const dynamic = join(home, "zoo.cfg.dynamic.100000000");
     writeFileSync(dynamic, "server.1=127.0.0.1:2281:2381:participant;127.0.0.1:2181\n");
     const moved = withBasePort(two, 4000);
@@ -101,14 +101,14 @@ describe("writeEnsemble()", () => {
 
   test("changes the paths if the directory was moved", () => {
     write();
-    const before = nodePaths(directory, 1);
+    const before = serverPaths(directory, 1);
     const dynamic = join(before.home, "zoo.cfg.dynamic.0");
     writeFileSync(dynamic, "");
     writeFileSync(before.config, `${textOf(before.config)}dynamicConfigFile=${dynamic}\n`);
     const elsewhere = join(scratch, "elsewhere");
     renameSync(directory, elsewhere);
     writeEnsemble(elsewhere, two, []);
-    const after = nodePaths(elsewhere, 1);
+    const after = serverPaths(elsewhere, 1);
     expect(textOf(after.config)).toContain(`\ndataDir=${after.data}\n`);
     expect(textOf(after.config)).toContain(`\ndynamicConfigFile=${join(after.home, "zoo.cfg.dynamic.0")}\n`);
   });

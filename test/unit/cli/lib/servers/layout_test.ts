@@ -8,7 +8,7 @@ import {
   planLayout,
   withBasePort,
 } from "../../../../../cli/lib/servers/layout.ts";
-import { listNodePorts } from "../../../../../cli/ensemble/ports.ts";
+import { listServerPorts } from "../../../../../cli/ensemble/ports.ts";
 
 describe("planLayout()", () => {
   test("numbers voters from 1, observers after them, and spreads ports by hundreds", () => {
@@ -25,14 +25,14 @@ describe("planLayout()", () => {
 
   test("gives each port once, and none above 65535, even to the largest ensemble", () => {
     const layout = planLayout({ voters: 50, observers: 50, basePort: basePortMax });
-    const ports = listNodePorts(layout).map(({ port }) => port);
+    const ports = listServerPorts(layout).map(({ port }) => port);
     expect(new Set(ports).size).toBe(300);
     expect(Math.max(...ports)).toBe(65_535);
     expect(layoutSchema.parse(layout)).toEqual(layout);
   });
 });
 
-test("withBasePort() keeps the nodes and moves their ports", () => {
+test("withBasePort() keeps the servers and moves their ports", () => {
   const layout = planLayout({ voters: 1, observers: 1, basePort: 2181 });
   expect(withBasePort(layout, 3000)).toEqual(planLayout({ voters: 1, observers: 1, basePort: 3000 }));
 });

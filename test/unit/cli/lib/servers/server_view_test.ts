@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { hasSettled, type NodeState } from "../../../../../cli/lib/servers/node_view.ts";
+import { hasSettled, type LocalServerState } from "../../../../../cli/lib/servers/server_view.ts";
 import { view } from "../../ensemble/_view.ts";
 
 test.each([
@@ -14,7 +14,7 @@ test.each([
   ["down", true],
 ])("hasSettled of %s, where ! is a cut, is %p", (states, expected) => {
   const nodes = states.split(" ").map((state, at) =>
-    view(at + 1, state.replace("!", "") as NodeState, { isCut: state.endsWith("!") })
+    view(at + 1, state.replace("!", "") as LocalServerState, { isCut: state.endsWith("!") })
   );
   expect(hasSettled(nodes)).toBe(expected);
 });

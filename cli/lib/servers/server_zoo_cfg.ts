@@ -1,7 +1,7 @@
-/** Writes and edits the zoo.cfg of a node. The file is also valid for Apache ZooKeeper. */
+/** Writes and edits the zoo.cfg of a server. The file is also valid for Apache ZooKeeper. */
 import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";
-import { nodeHost } from "../kit/running_ensemble.ts";
-import { countLayoutVoters, type Layout, type NodePlan } from "./layout.ts";
+import { ensembleHost } from "../kit/running_ensemble.ts";
+import { countLayoutVoters, type Layout, type PlannedServer } from "./layout.ts";
 
 export type Setting = readonly [key: string, value: string];
 
@@ -19,7 +19,7 @@ export function isOwnKey(key: string): boolean {
 }
 
 /**
- * Short timeouts, as all nodes are on one machine. Session timeouts may still be as long as in real
+ * Short timeouts, as all servers are on one machine. Session timeouts may still be as long as in real
  * ensembles.
  */
 const localSettings: readonly Setting[] = [
@@ -38,18 +38,19 @@ const localSettings: readonly Setting[] = [
 ];
 
 /**
- * @returns The text of a new node's zoo.cfg.
+ * @returns The text of a new server's zoo.cfg.
  *
  * @param dataDir Absolute path, so that the file works in any directory.
  * @param settings Replace the defaults.
  */
-export function newNodeConfig(
+export function newServerZooCfg(
   layout: Layout,
-  node: NodePlan,
+  server: PlannedServer,
   dataDir: string,
   settings: readonly Setting[],
 ): string {
-  let text = `# Node ${node.id} of a local ensemble, made by "zoon ensemble". Edits stay until --fresh.\n`;
+  let text =
+    `# Server ${server.id} of a local ensemble, made by "zoon ensemble". Edits stay until --fresh.\n`;
   const voters = countLayoutVoters(layout);
   const alone: readonly Setting[] = voters === 1 && layout.nodes.length > 1
     ? [["standaloneEnabled", "false"]]
@@ -60,8 +61,8 @@ export function newNodeConfig(
   return text;
 }
 
-function formatServerLine({ role, clientPort, quorumPort, electionPort }: NodePlan): string {
-  return `${nodeHost}:${quorumPort}:${electionPort}:${role};${nodeHost}:${clientPort}`;
+function formatServerLine({ role, clientPort, quorumPort, electionPort }: PlannedServer): string {
+  return `${ensembleHost}:${quorumPort}:${electionPort}:${role};${ensembleHost}:${clientPort}`;
 }
 
 /** @returns The properties text with the settings applied. A changed key moves to the end. */
@@ -80,11 +81,11 @@ export function withSettings(text: string, settings: readonly Setting[]): string
  */
 export function withPorts(text: string, from: Layout, to: Layout): string {
   const moved = new Map<string, string>();
-  from.nodes.forEach((node, index) => {
+  from.nodes.forEach((server, index) => {
     const target = to.nodes[index];
-    moved.set(String(node.clientPort), String(target.clientPort));
-    moved.set(String(node.quorumPort), String(target.quorumPort));
-    moved.set(String(node.electionPort), String(target.electionPort));
+    moved.set(String(server.clientPort), String(target.clientPort));
+    moved.set(String(server.quorumPort), String(target.quorumPort));
+    moved.set(String(server.electionPort), String(target.electionPort));
   });
   return text.replace(
     /^([ \t]*server\.[0-9]+[ \t]*=)(.*)$/gm,

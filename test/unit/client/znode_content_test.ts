@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { inspect } from "node:util";
 import { MarshallingError } from "../../../src/client/errors.ts";
-import { ReadContent } from "../../../src/client/node_content.ts";
+import { ReadContent } from "../../../src/client/znode_content.ts";
 import type { NodeContent } from "../../../src/client/types.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { dataBody } from "../../kit/scripted_servers.ts";

@@ -2,18 +2,18 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { type EndSignal, LocalServer } from "../../src/local_ensemble/local_server.ts";
 import { WindowsJob } from "../../src/io/process/windows_processes.ts";
-import type { NodePaths } from "../lib/servers/ensemble_directory.ts";
-import type { NodePlan } from "../lib/servers/layout.ts";
-import { plainEnds } from "../lib/servers/node_view.ts";
+import type { ServerPaths } from "../lib/servers/ensemble_directory.ts";
+import type { PlannedServer } from "../lib/servers/layout.ts";
+import { plainEnds } from "../lib/servers/server_view.ts";
 import { findExitReason } from "./log_reason.ts";
 
 /** Number of bytes at the end of the log that are searched to find out why the process exited. */
 const tailBytes = 64 * 1024;
 
-export interface NodeEvents {
+export interface ServerProcessEvents {
   /** Called before the process starts. If it throws, the process is not started. */
   onStart(): void;
-  /** Called once per start, when the node is ready for clients. */
+  /** Called once per start, when the server is ready for clients. */
   onReady(): void;
   onEnd(reason: string): void;
 }
@@ -21,15 +21,20 @@ export interface NodeEvents {
 /**
  * A server of `zoon ensemble`. It has a pid file, ends with this program, and can be cut off without a proxy.
  */
-export class Node extends LocalServer {
+export class ServerProcess extends LocalServer {
   readonly #pidFile: string;
-  readonly #events: NodeEvents;
+  readonly #events: ServerProcessEvents;
   #isCut = false;
-  /** Resumes a paused node if this program is killed. */
+  /** Resumes a paused server if this program is killed. */
   #guard: ChildProcess | undefined;
 
   /** @param command The command that starts this program. */
-  constructor(plan: NodePlan, paths: NodePaths, command: readonly string[], events: NodeEvents) {
+  constructor(
+    plan: PlannedServer,
+    paths: ServerPaths,
+    command: readonly string[],
+    events: ServerProcessEvents,
+  ) {
     super({
       id: plan.id,
       isObserver: plan.role === "observer",
@@ -50,7 +55,7 @@ export class Node extends LocalServer {
     this.#events = events;
   }
 
-  /** True while this node is cut off from the other nodes. */
+  /** True while this server is cut off from the other servers. */
   get isCut(): boolean {
     return this.#isCut;
   }
@@ -59,7 +64,7 @@ export class Node extends LocalServer {
     this.#isCut = false;
     try {
       this.#events.onStart();
-      // A paused node cannot notice that this program was killed. Outside Windows, the guard resumes it.
+      // A paused server cannot notice that this program was killed. Outside Windows, the guard resumes it.
       if (process.platform === "win32") WindowsJob.join().setKillAtExit(true);
       super.start();
     } catch (error) {
@@ -87,7 +92,7 @@ export class Node extends LocalServer {
     super.resume();
   }
 
-  /** Cuts the node off from the other nodes, or reconnects it. A restarted node begins connected. */
+  /** Cuts the server off from the other servers, or reconnects it. A restarted server begins connected. */
   setCut(isCut: boolean): void {
     this.tell(isCut ? "cut" : "heal");
     this.#isCut = isCut;
@@ -98,7 +103,7 @@ export class Node extends LocalServer {
       if (this.pid === undefined) rmSync(this.#pidFile, { force: true });
       else writeFileSync(this.#pidFile, `${this.pid}\n`);
     } catch {
-      // A full or read-only disk must not end the other nodes. This node reports it.
+      // A full or read-only disk must not end the other servers. This server reports it.
     }
   }
 

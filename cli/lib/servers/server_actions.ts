@@ -2,7 +2,7 @@ import { fsyncDelayMs } from "../../../src/local_ensemble/fsync_delay.ts";
 import { ensembleDirWithoutFlag } from "../kit/local_ensemble.ts";
 
 /** Actions that cause or undo faults in a local ensemble. `zoon ensemble` and the shell both have them. */
-export const nodeActions = {
+export const serverActions = {
   kill: { about: "Kill servers (SIGKILL)", example: "leader" },
   stop: { about: "Stop servers cleanly", example: "1 2" },
   start: { about: "Start servers that are down", example: "3" },
@@ -14,12 +14,12 @@ export const nodeActions = {
   fast: { about: "Return servers to normal disk speed", example: "3" },
 } as const;
 
-export type NodeAction = keyof typeof nodeActions;
+export type ServerAction = keyof typeof serverActions;
 
-export const nodeActionNames = Object.keys(nodeActions) as NodeAction[];
+export const serverActionNames = Object.keys(serverActions) as ServerAction[];
 
-/** The node state that each action undoes. Without ids, the action applies to all nodes in that state. */
-export const undoneStates: Partial<Record<NodeAction, string>> = {
+/** The server state that each action undoes. Without ids, the action applies to all servers in that state. */
+export const undoneStates: Partial<Record<ServerAction, string>> = {
   start: "down",
   resume: "paused",
   heal: "cut off",

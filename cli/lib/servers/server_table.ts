@@ -2,10 +2,10 @@ import { showText } from "../kit/text/show.ts";
 import type { Style } from "../kit/text/style.ts";
 import { type Cell, type Column, formatTableLines, type TableOptions } from "../kit/text/table.ts";
 import type { Layout } from "./layout.ts";
-import { nodeHost } from "../kit/running_ensemble.ts";
-import type { NodeState, NodeView } from "./node_view.ts";
+import { ensembleHost } from "../kit/running_ensemble.ts";
+import type { LocalServerState, LocalServerView } from "./server_view.ts";
 
-export const stateStyles: Readonly<Record<NodeState, Style>> = {
+export const stateStyles: Readonly<Record<LocalServerState, Style>> = {
   starting: "yellow",
   looking: "yellow",
   leader: "green",
@@ -19,7 +19,7 @@ export const stateStyles: Readonly<Record<NodeState, Style>> = {
 };
 
 const liveColumns: readonly Column[] = [
-  { title: "node", right: true },
+  { title: "server", right: true },
   { title: "state" },
   { title: "zxid" },
   { title: "connections", right: true, expendable: 1 },
@@ -30,27 +30,27 @@ const liveColumns: readonly Column[] = [
 ];
 
 /**
- * @returns A table of the nodes' states. The last column says why a node is down, or which faults it was
+ * @returns A table of the servers' states. The last column says why a server is down, or which faults it was
  *   given.
  */
-export function formatNodeTable(nodes: readonly NodeView[], options: TableOptions): string[] {
+export function formatServerTable(servers: readonly LocalServerView[], options: TableOptions): string[] {
   return formatTableLines(
     liveColumns,
-    nodes.map((node): Cell[] => [
-      String(node.id),
-      { text: node.state, style: stateStyles[node.state] },
-      node.zxid ?? "",
-      node.connections === null ? "" : String(node.connections),
-      node.rssBytes === null ? "" : `${Math.round(node.rssBytes / 1024 / 1024)} MB`,
-      node.pid === null ? "" : String(node.pid),
-      node.client,
-      formatNote(node),
+    servers.map((server): Cell[] => [
+      String(server.id),
+      { text: server.state, style: stateStyles[server.state] },
+      server.zxid ?? "",
+      server.connections === null ? "" : String(server.connections),
+      server.rssBytes === null ? "" : `${Math.round(server.rssBytes / 1024 / 1024)} MB`,
+      server.pid === null ? "" : String(server.pid),
+      server.client,
+      formatNote(server),
     ]),
     options,
   );
 }
 
-function formatNote({ reason, isCut, fsyncDelayMs }: NodeView): Cell {
+function formatNote({ reason, isCut, fsyncDelayMs }: LocalServerView): Cell {
   const faults = [
     isCut && "cut off from the others",
     fsyncDelayMs > 0 && `slow disk: ${fsyncDelayMs} ms per fsync`,
@@ -60,7 +60,7 @@ function formatNote({ reason, isCut, fsyncDelayMs }: NodeView): Cell {
 }
 
 const planColumns: readonly Column[] = [
-  { title: "node", right: true },
+  { title: "server", right: true },
   { title: "role" },
   { title: "clients" },
   { title: "quorum", right: true },
@@ -68,17 +68,17 @@ const planColumns: readonly Column[] = [
   { title: "directory" },
 ];
 
-/** @returns A table of the nodes' roles, ports and directories. */
+/** @returns A table of the servers' roles, ports and directories. */
 export function formatLayoutTable(layout: Layout, directory: string): string[] {
   return formatTableLines(
     planColumns,
-    layout.nodes.map((node): Cell[] => [
-      String(node.id),
-      node.role,
-      `${nodeHost}:${node.clientPort}`,
-      String(node.quorumPort),
-      String(node.electionPort),
-      `${directory.replace(/[/\\]+$/, "")}/${node.id}`,
+    layout.nodes.map((server): Cell[] => [
+      String(server.id),
+      server.role === "observer" ? "observer" : "voter",
+      `${ensembleHost}:${server.clientPort}`,
+      String(server.quorumPort),
+      String(server.electionPort),
+      `${directory.replace(/[/\\]+$/, "")}/${server.id}`,
     ]),
   );
 }
