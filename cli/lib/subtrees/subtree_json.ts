@@ -29,7 +29,7 @@ import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { findPathProblem } from "../../../src/protocol/path.ts";
 import { formatPerms, isOpenAcl, parseAclEntry } from "../kit/text/acl_text.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
-import { DepthError, findLineOfKeyPath, parseJson } from "../kit/text/json_lines.ts";
+import { DepthError, findLineOfKeyPath, parseJson } from "../kit/text/json_errors.ts";
 import { groupDigits } from "../kit/text/quantities.ts";
 import { fromBase64, toBase64, tryDecodeUtf8 } from "../kit/text/show.ts";
 import { findNumberedParents, guessSequence } from "./sequence_counters.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { parseJson } from "../../../../../cli/lib/kit/text/json_lines.ts";
+import { parseJson } from "../../../../../cli/lib/kit/text/json_errors.ts";
 import { subtreeFromJson, subtreeToJson } from "../../../../../cli/lib/subtrees/subtree_json.ts";
 import { openAcl } from "../../../../../mod.ts";
 import { Chance } from "../../../../kit/chance.ts";
