@@ -1,6 +1,6 @@
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { getClientTls } from "../lib/kit/connect/client_tls.ts";
-import { deduplicateServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
+import { expandServerNames, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
 import { examineServer } from "../lib/servers/server_evidence.ts";
 import { computeServerRates } from "../lib/servers/server_rates.ts";
 import { medianOf, roundToThousandths } from "./statistics.ts";
@@ -23,7 +23,7 @@ export interface Target {
 export async function resolveTarget(text: string): Promise<Target> {
   const { servers, chroot } = readConnectionString(text);
   const hosts = servers.map(formatServer).join(",") + chroot;
-  return { hosts, servers: await deduplicateServers(servers), chroot, tls: getClientTls() !== undefined };
+  return { hosts, servers: await expandServerNames(servers), chroot, tls: getClientTls() !== undefined };
 }
 
 /** What a server reports about itself. Replies to disallowed four-letter words are omitted. */

@@ -14,7 +14,7 @@ import { dropForeignTls } from "../lib/kit/connect/foreign_tls.ts";
 import { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
 import { writeOut } from "../lib/kit/output.ts";
 import { describePortOwner, findPortOwner } from "../lib/kit/process/port_owner.ts";
-import { deduplicateServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
+import { expandServerNames, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
 import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
 import { buildErrorResponse } from "./console_service.ts";
 import { checkAccessAndReadPassword, type ConsoleFlags } from "./flags.ts";
@@ -60,7 +60,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
   const sites = await openSites(flags, {
     hosts,
     target,
-    servers: await deduplicateServers(target.servers),
+    servers: await expandServerNames(target.servers),
     client,
     connectProblem: lacksTls ? `${hosts} ${tlsIsMissing}` : undefined,
     mayWrite: flags.write === true,

@@ -1,6 +1,6 @@
 import { getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import { explainWaiting, readStatus, type ServerEvidence } from "./server_evidence.ts";
-import { deduplicateServers, readConnectionString } from "../kit/connect/server_addresses.ts";
+import { expandServerNames, readConnectionString } from "../kit/connect/server_addresses.ts";
 import {
   findLeaders,
   findServerProblem,
@@ -29,7 +29,7 @@ export async function askStatus(
   timeoutMs: number,
   voters?: readonly string[],
 ): Promise<ServersAnswer & { readonly nothingListens: boolean; readonly areAllLearners: boolean }> {
-  const addresses = await deduplicateServers(readConnectionString(hosts).servers);
+  const addresses = await expandServerNames(readConnectionString(hosts).servers);
   const replies = await addLocalRemedy(addresses, await readAllStatuses(addresses, timeoutMs), timeoutMs);
   const servers = await watchMismatchCounts(addresses, replies, timeoutMs);
   const open = await findOpenPorts(addresses, servers, timeoutMs);

@@ -3,7 +3,7 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { askOrExplain } from "../../lib/kit/connect/diagnosis.ts";
 import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
 import type { InstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
-import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { expandServerNames, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { checkFiles } from "../../lib/checks/file_checks.ts";
 import type { Finding } from "../../lib/servers/finding.ts";
@@ -46,7 +46,7 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
   if ((zooCfg === undefined && log === undefined) || server !== undefined) {
     const hosts = server ??
       await chooseDefaultServers((installed) => doubts.push(...findUnaskedMembers(installed)));
-    const addresses = await deduplicateServers(readConnectionString(hosts).servers);
+    const addresses = await expandServerNames(readConnectionString(hosts).servers);
     const ask: typeof sendFourLetterWord = (address, word) =>
       word === "srvr"
         ? askOrExplain(address, word, flags.timeout ?? firstAnswerMsMax)

@@ -5,7 +5,7 @@ import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { chooseDefaultServers } from "../../lib/server_files/installed_server.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { expandServerNames, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
 import { chooseStyler, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { computeEnsembleLoad, type EnsembleLoad, type Measurement } from "./load.ts";
@@ -33,7 +33,7 @@ const ctrlC = "\x03";
  */
 export async function runTop({ server, interval, count, timeout, json }: TopFlags): Promise<ExitCode> {
   const hosts = server ?? await chooseDefaultServers();
-  const addresses = await deduplicateServers(readConnectionString(hosts).servers);
+  const addresses = await expandServerNames(readConnectionString(hosts).servers);
   const measure = async (): Promise<Measurement> => {
     const replies = await Promise.all(addresses.map((each) => examineServer(each, timeout, words)));
     const servers = await addLocalRemedy(addresses, replies, timeout);

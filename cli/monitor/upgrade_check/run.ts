@@ -21,7 +21,7 @@ import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { seeMismatchSteps, warnOfMismatch } from "../../lib/kit/files/digest_mismatch.ts";
 import { dataDirsOf, loadData } from "../../lib/kit/files/load_data.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { deduplicateServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { expandServerNames, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
 import { adviseOnEmptySnapshot } from "../../lib/server_files/server_storage.ts";
 import { whitelistChange } from "./apache_releases.ts";
@@ -54,7 +54,7 @@ export async function runUpgradeCheck(
 
 async function planForServers(hosts: string, timeoutMs: number): Promise<UpgradePlan> {
   if (/^[./]/.test(hosts)) throw wrongUsage(`${hosts} does not exist`);
-  const addresses = await deduplicateServers(readConnectionString(hosts).servers);
+  const addresses = await expandServerNames(readConnectionString(hosts).servers);
   const words = ["srvr", "conf", "mntr", "hash"] as const;
   const servers = await Promise.all(addresses.map((each) => examineServer(each, timeoutMs, words)));
   return planUpgrade(await watchMismatchCounts(addresses, servers, timeoutMs));

@@ -9,7 +9,7 @@ import { makeDialOptions } from "../../../../src/io/network/node_network.ts";
 import { CliError } from "../errors.ts";
 import { getClientTls } from "./client_tls.ts";
 import { sendFourLetterWord, type WordAnswer } from "./four_letter_word.ts";
-import { deduplicateServers } from "./server_addresses.ts";
+import { expandServerNames } from "./server_addresses.ts";
 
 /** Timeout for each server, in ms. All servers are queried concurrently. */
 const askTimeoutMs = 1_500;
@@ -30,7 +30,7 @@ export interface Finding {
 export async function diagnose(connectionString: string): Promise<Finding[]> {
   const { servers } = parseConnectionString(connectionString);
   try {
-    return await Promise.all((await deduplicateServers(servers)).map(diagnoseServer));
+    return await Promise.all((await expandServerNames(servers)).map(diagnoseServer));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     const server = formatServer(servers[0]);

@@ -42,7 +42,7 @@ const lookupMsMax = 6000;
  * @returns The same list with each such name replaced by its addresses. Names that cannot be resolved stay.
  * @throws {CliError} See {@link lookUpSrv}.
  */
-export async function deduplicateServers(
+export async function expandServerNames(
   servers: readonly ServerAddress[],
   resolve: (host: string) => Promise<readonly string[]> = nodeDialer.resolve,
 ): Promise<readonly ServerAddress[]> {

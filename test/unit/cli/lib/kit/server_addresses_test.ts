@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { deduplicateServers } from "../../../../../cli/lib/kit/connect/server_addresses.ts";
+import { expandServerNames } from "../../../../../cli/lib/kit/connect/server_addresses.ts";
 
 const names: Readonly<Record<string, readonly string[]>> = {
   "tasks.zk": ["10.0.0.2", "10.0.0.1"],
@@ -10,7 +10,7 @@ const names: Readonly<Record<string, readonly string[]>> = {
 async function hosts(...list: string[]): Promise<string[]> {
   const resolve = (host: string) =>
     host in names ? Promise.resolve(names[host]) : Promise.reject(new Error("no such host"));
-  const servers = await deduplicateServers(list.map((host) => ({ host, port: 2182 })), resolve);
+  const servers = await expandServerNames(list.map((host) => ({ host, port: 2182 })), resolve);
   expect(servers.every(({ port }) => port === 2182)).toBe(true);
   return servers.map(({ host }) => host);
 }
@@ -26,5 +26,5 @@ test("a name with an IPv4 and an IPv6 address is one server, and so is one witho
 
 test("numeric addresses and localhost stay as they are on this machine", async () => {
   const servers = [{ host: "127.0.0.1", port: 1 }, { host: "::1", port: 1 }, { host: "localhost", port: 1 }];
-  expect(await deduplicateServers(servers)).toEqual(servers);
+  expect(await expandServerNames(servers)).toEqual(servers);
 });
