@@ -3,7 +3,7 @@ import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
 import { rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { DiskError } from "../../src/base/disk.ts";
-import { createFileWriter, LineWriter } from "../../src/io/log_sink.ts";
+import { createFileWriter, LineWriter } from "../../src/io/stderr_log.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { processIdentity } from "../../src/io/process/process_identity.ts";
 import { type DataLock, lockDataDir } from "../../src/storage/data_lock.ts";

@@ -46,7 +46,7 @@ import {
 import { DriveFlush, fullFsync } from "./drive_flush.ts";
 import { assert } from "../base/assert.ts";
 import { pathOf, writeThenFsync } from "../base/file_calls.ts";
-import { LogThread, type WriteFailure } from "./log_thread.ts";
+import { LogThread, type WriteFailure } from "./txn_log_thread.ts";
 import { countTraffic } from "./process/garbage.ts";
 import { countInput } from "./process/jit_policy.ts";
 

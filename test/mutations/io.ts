@@ -1,7 +1,7 @@
 import type { Mutation } from "./mutation.ts";
 
 const disk = "src/io/node_disk.ts";
-const thread = "src/io/log_thread.ts";
+const thread = "src/io/txn_log_thread.ts";
 const callsTest = "test/unit/io/disk_calls_test.ts";
 
 /** The machine's sockets and disk, which the simulator replaces. */
@@ -33,7 +33,7 @@ export const io: readonly Mutation[] = [
     file: thread,
     from: "    order[2] = length;\n",
     to: "",
-    noticedBy: ["test/unit/io/log_thread_test.ts"],
+    noticedBy: ["test/unit/io/txn_log_thread_test.ts"],
   },
   {
     bug: "the log's thread writes the rest of a short write at the first position",
@@ -61,6 +61,6 @@ export const io: readonly Mutation[] = [
     file: thread,
     from: "    } catch {\n      return;\n",
     to: "    } catch (error) {\n      throw error;\n",
-    noticedBy: ["test/unit/io/log_thread_test.ts#cannot start"],
+    noticedBy: ["test/unit/io/txn_log_thread_test.ts#cannot start"],
   },
 ];

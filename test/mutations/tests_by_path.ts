@@ -63,7 +63,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/session/": ["test/unit/session/", ...ofClients],
   "src/watch/": ["test/unit/watch/", ...ofClients],
   // The simulator replaces src/io, so it notices nothing there.
-  "src/io/log_thread": ioTests("node_disk"),
+  "src/io/txn_log_thread": ioTests("node_disk"),
   "src/io/node_disk": ioTests("disk_calls", "node_disk", "garbage"),
   "src/io/drive_flush": [],
   "src/io/network/send_queue": ioTests("bun_network"),
@@ -71,7 +71,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/io/network/bun_network": ioTests("bun_network_failures", "bun_network", "peer_tls"),
   "src/io/network/peer_network": ioTests("peer_tls"),
   "src/io/network/node_network": ioTests("node_dial", "node_network", "node_network_tls", "trust_anchors"),
-  "src/io/log_sink": ioTests("thread_pool"),
+  "src/io/stderr_log": ioTests("thread_pool"),
   "src/io/system_lock": [],
   "src/io/network/cuttable_network": [],
   "src/io/network/private_socket": ioTests("private_socket"),

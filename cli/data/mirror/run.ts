@@ -2,7 +2,7 @@ import { existsSync, statSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import type { StatusView } from "../../../src/admin/status_view.ts";
 import { formatServer } from "../../../src/client/connection_string.ts";
-import { openStderrLog } from "../../../src/io/log_sink.ts";
+import { openStderrLog } from "../../../src/io/stderr_log.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { type RunningServer, serve } from "../../../src/io/serve.ts";
 import type { Membership } from "../../../src/quorum/membership.ts";

@@ -4,7 +4,7 @@ import type { LogFields } from "../../../src/base/log.ts";
 import { maskIfSecret } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { formatLogFields } from "../../../src/io/log_sink.ts";
+import { formatLogFields } from "../../../src/io/stderr_log.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
 import { collectConfigSources } from "../server_files/config_sources.ts";
 import { checkData } from "./data_checks.ts";

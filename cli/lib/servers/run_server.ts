@@ -3,7 +3,7 @@ import { formatHostAndPort, isLoopback, isNumeric } from "../../../src/base/host
 import type { Logger } from "../../../src/base/log.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { openStderrLog } from "../../../src/io/log_sink.ts";
+import { openStderrLog } from "../../../src/io/stderr_log.ts";
 import { chooseListenAddress } from "../../../src/io/network/address.ts";
 import { answersOnLoopback } from "../../../src/io/network/loopback_probe.ts";
 import { systemNames } from "../../../src/io/network/system_names.ts";

@@ -1,6 +1,6 @@
 import type { Logger } from "../../../src/base/log.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
-import { openStderrLog } from "../../../src/io/log_sink.ts";
+import { openStderrLog } from "../../../src/io/stderr_log.ts";
 import { removePlace } from "../../../src/io/network/private_socket.ts";
 import { operatorSignals } from "../../../src/io/process/operator_signals.ts";
 import {

@@ -1,7 +1,8 @@
 /**
  * The real disk under faults, which the simulator's disk cannot show: `src/io/node_disk.ts` and
- * `src/io/log_thread.ts`. A new server writes its log in the runtime's pool, and a busy one on the log's
- * thread. After each fault the server is killed, and must come back with exactly its acknowledged writes.
+ * `src/io/txn_log_thread.ts`. A new server writes its log in the runtime's pool, and a busy one on
+ * the log's thread. After each fault the server is killed, and must come back with exactly its acknowledged
+ * writes.
  */
 import { beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";

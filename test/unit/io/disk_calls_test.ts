@@ -3,7 +3,7 @@ import { afterEach, describe, expect, mock, spyOn, test } from "bun:test";
 import * as fs from "node:fs";
 import type { Disk, DiskFile, FileCall } from "../../../src/base/disk.ts";
 import { DriveFlush } from "../../../src/io/drive_flush.ts";
-import { LogThread, type WriteFailure } from "../../../src/io/log_thread.ts";
+import { LogThread, type WriteFailure } from "../../../src/io/txn_log_thread.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
 import { patterned } from "./network_suite.ts";

@@ -13,7 +13,7 @@ test.skipIf(process.platform === "win32")(
     runProcessSync(["mkfifo", "fifo"], { cwd });
     const source = `import { open, stat, writeSync } from "node:fs";
     import { openStderrLog } from ${
-      JSON.stringify(Bun.resolveSync("../../../src/io/log_sink.ts", import.meta.dir))
+      JSON.stringify(Bun.resolveSync("../../../src/io/stderr_log.ts", import.meta.dir))
     };
     openStderrLog("info", "text");
     const hang = (left) => {

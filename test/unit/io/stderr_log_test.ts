@@ -7,7 +7,7 @@ import {
   type FileWriter,
   LineWriter,
   type LogOptions,
-} from "../../../src/io/log_sink.ts";
+} from "../../../src/io/stderr_log.ts";
 import { runProcess } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 
@@ -245,7 +245,7 @@ test("the journal gets each line's priority, and no time in text", () => {
 });
 
 test("lines that still wait when the process exits reach stderr", async () => {
-  const module = JSON.stringify(import.meta.resolve("../../../src/io/log_sink.ts"));
+  const module = JSON.stringify(import.meta.resolve("../../../src/io/stderr_log.ts"));
   const source = `const { logger } = (await import(${module})).openStderrLog("info", "text");
     logger.info("first");
     logger.error("last words");
