@@ -44,12 +44,12 @@ export async function repairData(word: string, { json }: { readonly json?: true 
     );
     return ExitCode.done;
   }
-  const givenUp = findDiscardedTxns(tree.lastProcessedZxid, [old]);
+  const discarded = findDiscardedTxns(tree.lastProcessedZxid, [old]);
   const oldData = replaceWithTree(tree, [{ ...storage, old }], { kind: "repair" });
   const lines = [
     ...damages.map((damage) => `Damaged: ${damage}`),
     `Kept ${found.znodes} znodes, with all txns up to ${found.readUpTo} that can be read`,
-    ...formatDiscardedTxns(givenUp),
+    ...formatDiscardedTxns(discarded),
     ...oldData.map((directory) => `Old data: ${directory}`),
     isSetAside(storage)
       ? `Next: zoon backup save ${quoteForShell(directory)} FILE`
@@ -58,7 +58,9 @@ export async function repairData(word: string, { json }: { readonly json?: true 
       : "Next: start all servers. They copy this data, unless one of them has intact data with all of its txns",
   ];
   writeOut(
-    json ? `${JSON.stringify({ ...found, givenUp, oldData })}\n` : lines.map((line) => `${line}\n`).join(""),
+    json
+      ? `${JSON.stringify({ ...found, givenUp: discarded, oldData })}\n`
+      : lines.map((line) => `${line}\n`).join(""),
   );
   return ExitCode.done;
 }

@@ -7,9 +7,9 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
 import { readExactBackup } from "../../lib/server_files/read_backup.ts";
 import {
+  type DiscardedTxns,
   findDiscardedTxns,
   formatDiscardedTxns,
-  type GivenUp,
   replaceWithTree,
   type Target,
 } from "../../lib/server_files/replace_data.ts";
@@ -92,7 +92,7 @@ interface Restored {
   readonly znodes: number;
   readonly closedSessions: number;
   readonly deletedEphemerals: number;
-  readonly givenUp: GivenUp | undefined;
+  readonly givenUp: DiscardedTxns | undefined;
   readonly oldData: readonly string[];
 }
 

@@ -50,13 +50,13 @@ export function replaceWithTree(
 }
 
 /** A range of txns, in hexadecimal. */
-export interface GivenUp {
+export interface DiscardedTxns {
   readonly after: string;
   readonly upTo: string;
 }
 
 /** @returns The txns that the old data had after `kept`; undefined if it had none. */
-export function findDiscardedTxns(kept: Zxid, old: readonly OldData[]): GivenUp | undefined {
+export function findDiscardedTxns(kept: Zxid, old: readonly OldData[]): DiscardedTxns | undefined {
   const had = Math.max(...old.map(({ zxid, history }) => findLastRealTxn(zxid, history)));
   return had > kept ? formatZxidRange(kept, had) : undefined;
 }
@@ -70,11 +70,11 @@ function findLastRealTxn(zxid: Zxid, history: History): Zxid {
   return decision === undefined || decision.from >= zxid ? zxid : findLastRealTxn(decision.from, history);
 }
 
-export function formatZxidRange(after: Zxid, upTo: Zxid): GivenUp {
+export function formatZxidRange(after: Zxid, upTo: Zxid): DiscardedTxns {
   return { after: `0x${zxidToHex(after)}`, upTo: `0x${zxidToHex(upTo)}` };
 }
 
-export function formatDiscardedTxns(txns: GivenUp | undefined): string[] {
+export function formatDiscardedTxns(txns: DiscardedTxns | undefined): string[] {
   return txns === undefined ? [] : [`Discarded: the old data's txns after ${txns.after} up to ${txns.upTo}`];
 }
 
