@@ -7,14 +7,14 @@ import {
   createWorkerLogger,
   readWorkerSettings,
   serveAsWorker,
-  type WorkerOrders,
+  type WorkerSettings,
 } from "../../../src/io/workers/serve_as_worker.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 
 /**
  * Takes part in a server until its main process ends or tells it to stop. Then ends the process.
  *
- * @throws {CliError} If the orders on its input are malformed, or of another version.
+ * @throws {CliError} If the settings on its input are malformed, or of another version.
  */
 export async function runServerWorker(): Promise<void> {
   let isOver = false;
@@ -23,30 +23,30 @@ export async function runServerWorker(): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, end);
   // `systemctl kill` and `pkill` send a signal to all processes. Only the main process acts on these.
   for (const signal of ["SIGHUP", ...operatorSignals] as const) process.on(signal, () => {});
-  const orders = await readAndCheckOrders(() => {
+  const settings = await readAndCheckSettings(() => {
     isOver = true;
     end();
   });
-  const { logger: sink, drain } = openStderrLog(orders.logLevel, orders.logFormat);
-  const logger = createWorkerLogger(sink, orders.index);
-  const failure = await serveUntil(ended, orders, logger);
+  const { logger: sink, drain } = openStderrLog(settings.logLevel, settings.logFormat);
+  const logger = createWorkerLogger(sink, settings.index);
+  const failure = await serveUntil(ended, settings, logger);
   if (failure !== undefined) {
     logger.error("A worker is stopping because it cannot continue", { error: failure.message });
   }
   await drain();
   // Remove the socket: a killed main process leaves it behind, and a stopping one no longer needs it.
-  if (isOver) removePlace(orders.socket);
+  if (isOver) removePlace(settings.socket);
   process.exit(failure === undefined ? ExitCode.done : ExitCode.failed);
 }
 
 /** @returns The error that has ended the worker, if there is one. */
 async function serveUntil(
   ended: Promise<void>,
-  orders: WorkerOrders,
+  settings: WorkerSettings,
   logger: Logger,
 ): Promise<Error | undefined> {
   try {
-    const server = serveAsWorker(orders, logger);
+    const server = serveAsWorker(settings, logger);
     const failure = await Promise.race([ended, server.failed]);
     if (failure instanceof Error) return failure;
     server.stop();
@@ -58,7 +58,7 @@ async function serveUntil(
   }
 }
 
-async function readAndCheckOrders(onEnd: () => void): Promise<WorkerOrders> {
+async function readAndCheckSettings(onEnd: () => void): Promise<WorkerSettings> {
   try {
     return await readWorkerSettings(onEnd);
   } catch (error) {

@@ -13,7 +13,7 @@ import { TlsIdentity } from "../tls/tls_identity.ts";
  * Settings of a worker. The main process sends them as one line of JSON: at the worker's start, and again
  * whenever its socket has moved.
  */
-const ordersSchema = z.object({
+const settingsSchema = z.object({
   /**
    * Version of the main process. The worker must have the same, as their protocol may change with each
    * version.
@@ -28,38 +28,38 @@ const ordersSchema = z.object({
   logFormat: z.enum(["text", "json"]),
 });
 
-export type WorkerOrders = z.infer<typeof ordersSchema>;
+export type WorkerSettings = z.infer<typeof settingsSchema>;
 
 /**
  * @returns The line that a worker reads. It leaves out the ensemble, as only the main process talks to other
  *   servers.
  */
-export function encodeWorkerSettings(orders: WorkerOrders): string {
+export function encodeWorkerSettings(settings: WorkerSettings): string {
   // JSON would turn Infinity, which means "no limit", into null.
   const keepUnlimited = (_key: string, value: unknown) => value === Infinity ? Number.MAX_VALUE : value;
   const json = JSON.stringify(
-    { ...orders, config: { ...orders.config, ensemble: undefined } },
+    { ...settings, config: { ...settings.config, ensemble: undefined } },
     keepUnlimited,
   );
   return `${json}\n`;
 }
 
 /**
- * Reads the orders from stdin. Each later line updates their `socket`.
+ * Reads the settings from stdin. Each later line updates their `socket`.
  *
  * @param onEnd Called when stdin ends. Then the main process has ended, or wants this worker to end.
- * @throws {Error} If the orders are invalid or of another version, or if stdin ends without any.
+ * @throws {Error} If the settings are invalid or of another version, or if stdin ends without any.
  */
-export function readWorkerSettings(onEnd: () => void): Promise<WorkerOrders> {
+export function readWorkerSettings(onEnd: () => void): Promise<WorkerSettings> {
   return new Promise((done, fail) => {
     const lines = createInterface({ input: process.stdin });
-    let orders: WorkerOrders | undefined;
+    let settings: WorkerSettings | undefined;
     lines.on("line", (line) => {
       try {
-        const latest = parseOrders(JSON.parse(line));
-        orders ??= latest;
-        orders.socket = latest.socket;
-        done(orders);
+        const latest = parseSettings(JSON.parse(line));
+        settings ??= latest;
+        settings.socket = latest.socket;
+        done(settings);
       } catch (error) {
         fail(error);
       }
@@ -72,15 +72,15 @@ export function readWorkerSettings(onEnd: () => void): Promise<WorkerOrders> {
 }
 
 /** Checks the version first, since another version may send other fields. */
-function parseOrders(value: unknown): WorkerOrders {
-  const { version } = ordersSchema.pick({ version: true }).parse(value);
-  if (version === processStatus.version) return ordersSchema.parse(value);
+function parseSettings(value: unknown): WorkerSettings {
+  const { version } = settingsSchema.pick({ version: true }).parse(value);
+  if (version === processStatus.version) return settingsSchema.parse(value);
   throw new Error(`the server is version ${version} but this worker is version ${processStatus.version}`);
 }
 
 /** Starts a worker. @throws {ConfigError} If a file for TLS cannot be read. */
-export function serveAsWorker(orders: WorkerOrders, logger: Logger): WorkerServer {
-  const { index, config } = orders;
+export function serveAsWorker(settings: WorkerSettings, logger: Logger): WorkerServer {
+  const { index, config } = settings;
   const world = createMachineEnvironment(config, logger, config.tls && new TlsIdentity(config.tls, logger));
   const ports = world.network;
   const network: Network = {
@@ -89,7 +89,7 @@ export function serveAsWorker(orders: WorkerOrders, logger: Logger): WorkerServe
       return ports.isFull;
     },
     listen: (...args) => ports.listen(...args),
-    dial: (_host, _port, _timeoutMs, open) => dialUnixSocket(orders.socket, open),
+    dial: (_host, _port, _timeoutMs, open) => dialUnixSocket(settings.socket, open),
   };
   const server = new WorkerServer({ index, config, world: { ...world, network } });
   server.start();

@@ -3,12 +3,12 @@ import type { ServerConfig } from "../../config/server_config.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../../server/server.ts";
 import { makeWorkerSupport } from "../../workers/worker_hub.ts";
 import { describeSocketError, listenOnUnixSocket, PrivateSocket } from "../network/private_socket.ts";
-import { encodeWorkerSettings, type WorkerOrders } from "./serve_as_worker.ts";
+import { encodeWorkerSettings, type WorkerSettings } from "./serve_as_worker.ts";
 import { resolveWorkerFiles, resolveWorkerVariables } from "./worker_paths.ts";
 import { WorkerProcesses } from "./worker_processes.ts";
 
 /** The worker processes of a server (`--workers`). */
-export interface WorkersOptions extends Pick<WorkerOrders, "logLevel" | "logFormat"> {
+export interface WorkersOptions extends Pick<WorkerSettings, "logLevel" | "logFormat"> {
   readonly count: number;
   /** The command line of a worker. */
   readonly command: readonly string[];
@@ -33,7 +33,7 @@ export async function startWithWorkers(
     env: resolveWorkerVariables(process.env),
     count,
     logger: world.logger,
-    ordersFor: (index) =>
+    settingsFor: (index) =>
       encodeWorkerSettings({
         version,
         index,
@@ -74,7 +74,7 @@ function keepSocket(socket: PrivateSocket, processes: WorkerProcesses, logger: L
   let hasFailed = false;
   return setInterval(() => {
     try {
-      if (socket.restore()) processes.resendOrders();
+      if (socket.restore()) processes.resendSettings();
       hasFailed = false;
     } catch (error) {
       const fields = { path: socket.place.path, reason: describeSocketError(error) };

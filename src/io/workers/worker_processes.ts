@@ -10,7 +10,7 @@ export interface WorkerProcessesOptions {
   readonly env?: NodeJS.ProcessEnv;
   readonly logger: Logger;
   /** @returns The settings for a worker, as one line. */
-  ordersFor(index: number): string;
+  settingsFor(index: number): string;
 }
 
 /**
@@ -49,8 +49,8 @@ export class WorkerProcesses {
   }
 
   /** Sends each running worker its settings again. */
-  resendOrders(): void {
-    this.#places.forEach(({ child }, index) => child?.stdin?.write(this.#options.ordersFor(index)));
+  resendSettings(): void {
+    this.#places.forEach(({ child }, index) => child?.stdin?.write(this.#options.settingsFor(index)));
   }
 
   /** Kills a worker that does not answer. Another one is started in its place. */
@@ -71,7 +71,7 @@ export class WorkerProcesses {
   }
 
   #startOne(index: number): void {
-    const { command, env, logger, ordersFor } = this.#options;
+    const { command, env, logger, settingsFor } = this.#options;
     const place = this.#places[index];
     const [executable, ...words] = command;
     const startedMs = performance.now();
@@ -108,6 +108,6 @@ export class WorkerProcesses {
     });
     // If a worker exits before it reads its settings, the exit handler deals with it. Without a free
     // descriptor there is no stdin.
-    child.stdin?.on("error", () => {}).write(ordersFor(index));
+    child.stdin?.on("error", () => {}).write(settingsFor(index));
   }
 }

@@ -26,7 +26,7 @@ describe.skipIf(process.platform === "win32")("WorkerProcesses", () => {
       count,
       command: ["sh", "-c", `read -r index; echo "$index $$" >> ${file}; read -r end`],
       logger,
-      ordersFor: (index) => `${index}\n`,
+      settingsFor: (index) => `${index}\n`,
     });
     processes.start();
     /** Waits until this number has started in all. */
@@ -38,7 +38,7 @@ describe.skipIf(process.platform === "win32")("WorkerProcesses", () => {
     return { processes, pids, logger };
   }
 
-  test("gives each its orders, and stops all of them", async () => {
+  test("gives each its settings, and stops all of them", async () => {
     const { processes, pids } = start(3);
     const started = await pids(3);
     expect(started.map(([index]) => index).sort()).toEqual([1, 2, 3]);
@@ -72,7 +72,7 @@ describe.skipIf(process.platform === "win32")("WorkerProcesses", () => {
       count: 1,
       command: [join(scratch, "nothing")],
       logger,
-      ordersFor: () => "\n",
+      settingsFor: () => "\n",
     });
     processes.start();
     await until("a second try", () => logger.lines.length >= 2 || undefined);
