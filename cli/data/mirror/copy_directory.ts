@@ -26,8 +26,7 @@ const pathOf = (directory: string) => join(directory, ".zoon.mirror");
  *   server.
  */
 export function makeMirrorStorage(directory: string): ServerStorage {
-  const flags = { dataDir: directory, logLevel: "info", logFormat: "text" } as const;
-  const { config } = loadServerConfig(collectConfigSources(undefined, flags));
+  const { config } = loadServerConfig(collectConfigSources(undefined, { dataDir: directory }));
   return { config, dirs: dataDirsOf(config), isConfigured: false };
 }
 

@@ -81,7 +81,7 @@ export function checkConfig(
 ): { readonly config?: ServerConfig; readonly findings: Finding[] } {
   let loaded: LoadedConfig;
   try {
-    const sources = collectConfigSources(zooCfg, { logLevel: "info", logFormat: "text" });
+    const sources = collectConfigSources(zooCfg);
     const readFile: typeof sources.readFile = (path) => {
       const bytes = sources.readFile(path);
       if (bytes !== undefined) onRead(path);

@@ -6,7 +6,7 @@ import { wrongUsage } from "../kit/errors.ts";
 import { readFile } from "../kit/files/read_file.ts";
 import { getBuiltInProperty } from "../kit/java_properties.ts";
 import { isSameDirectory } from "./same_directory.ts";
-import { configFlags, type ServerFlags } from "./server_flags.ts";
+import { type ConfigFlags, configFlags } from "./server_flags.ts";
 
 /** Commands of Apache's zkServer.sh. */
 const serverScriptWords: ReadonlySet<string> = new Set([
@@ -24,7 +24,7 @@ const serverScriptWords: ReadonlySet<string> = new Set([
  *
  * @throws {CliError} If `--set` or `--id` is malformed. The values of keys are checked later.
  */
-export function collectConfigSources(file: string | undefined, flags: ServerFlags): ConfigSources {
+export function collectConfigSources(file: string | undefined, flags: ConfigFlags = {}): ConfigSources {
   if (file !== undefined && serverScriptWords.has(file) && !existsSync(file)) {
     throw wrongUsage(
       `"${file}" is a zkServer.sh command. With Zoon, "zoon server [zoo.cfg]" runs a server in the foreground until ` +

@@ -13,7 +13,6 @@ import { collectConfigSources } from "./config_sources.ts";
 import { writeErr } from "../kit/output.ts";
 import { isSameDirectory } from "./same_directory.ts";
 
-const logging = { logLevel: "info", logFormat: "text" } as const;
 const bitnami = "/opt/bitnami/zookeeper/conf";
 
 /** @returns The root of the installation: the parent of its `bin` directory. */
@@ -63,7 +62,7 @@ export function toAbsolutePath(path: string): string {
  */
 export function readEnvFileVariable(name: string, zooCfg?: string): string | undefined {
   try {
-    const sources = collectConfigSources(zooCfg, logging);
+    const sources = collectConfigSources(zooCfg);
     const { main, other } = readEnvFiles(zooCfg, process.env, sources);
     for (const script of [other.debian, other.apache, main.debian, main.apache]) {
       const where = script.assignedAt.get(name);
@@ -81,7 +80,7 @@ export function readEnvFileVariable(name: string, zooCfg?: string): string | und
 
 function readConfig<T>(zooCfg: string, read: (sources: ConfigSources) => T): T {
   try {
-    return read(collectConfigSources(zooCfg, logging));
+    return read(collectConfigSources(zooCfg));
   } catch (error) {
     if (error instanceof ConfigError) throw wrongUsage(error.message);
     throw error;

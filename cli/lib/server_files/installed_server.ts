@@ -37,8 +37,7 @@ export async function locateInstalledServers(
   const { loadServerConfig } = await import("../../../src/config/zoo_cfg.ts");
   const { collectConfigSources } = await import("./config_sources.ts");
   try {
-    const { tls } =
-      loadServerConfig(collectConfigSources(zooCfg, { logLevel: "info", logFormat: "text" })).config;
+    const { tls } = loadServerConfig(collectConfigSources(zooCfg)).config;
     const ownHost = addresses.own && readConnectionString(addresses.own).servers[0].host;
     if (tls !== undefined) useServerTlsStores(tls, ownHost);
   } catch {

@@ -13,11 +13,14 @@ export const configFlags = {
   juteMaxbuffer: "jute.maxbuffer",
 } as const;
 
-export type ServerFlags =
+/** The flags that are part of a server's configuration. */
+export type ConfigFlags =
   & { readonly [F in keyof typeof configFlags]?: string }
+  & { readonly id?: string; readonly set?: readonly string[] };
+
+export type ServerFlags =
+  & ConfigFlags
   & {
-    readonly id?: string;
-    readonly set?: readonly string[];
     readonly logLevel: "debug" | "info" | "warn" | "error";
     readonly logFormat: "text" | "json";
     readonly json?: true;

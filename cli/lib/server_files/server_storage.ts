@@ -36,12 +36,11 @@ export function findStorage(word: string): ServerStorage {
   const isDirectory = existsSync(path) && statSync(path).isDirectory();
   const zooCfg = isDirectory ? join(path, "zoo.cfg") : path;
   const isConfigured = existsSync(zooCfg);
-  const logging = { logLevel: "info", logFormat: "text" } as const;
   try {
     const { config } = loadServerConfig(
       isConfigured
-        ? { ...collectConfigSources(zooCfg, logging), isOffline: true }
-        : collectConfigSources(undefined, { ...logging, dataDir: path }),
+        ? { ...collectConfigSources(zooCfg), isOffline: true }
+        : collectConfigSources(undefined, { dataDir: path }),
     );
     const { dataDir, dataLogDir } = config.storage;
     if (name.startsWith("version-2.")) {

@@ -60,13 +60,11 @@ async function planForServers(hosts: string, timeoutMs: number): Promise<Upgrade
   return planUpgrade(await watchMismatchCounts(addresses, servers, timeoutMs));
 }
 
-const logging = { logLevel: "info", logFormat: "text" } as const;
-
 /** @returns The file that zkServer.sh would use. `ZOOCFG` in zookeeper-env.sh may name it. */
 function findZooCfg(directory: string): string {
   const usual = join(directory, "zoo.cfg");
   try {
-    const { apache } = readEnvFiles(usual, {}, collectConfigSources(usual, logging)).main;
+    const { apache } = readEnvFiles(usual, {}, collectConfigSources(usual)).main;
     const name = resolveText(apache.valueOf("ZOOCFG") ?? []) || "zoo.cfg";
     return name.includes("/") ? name : join(directory, name);
   } catch (error) {
@@ -91,8 +89,8 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
   const changes = findings.filter(({ severity }) => severity === "warning").map(({ seen }) => seen);
   if (obstacles.length > 0) return { obstacles, order: [], changes };
   const sources = isDataDir
-    ? collectConfigSources(undefined, { ...logging, dataDir: path })
-    : collectConfigSources(zooCfg, logging);
+    ? collectConfigSources(undefined, { dataDir: path })
+    : collectConfigSources(zooCfg);
   const { config, notices } = loadServerConfig(sources);
   for (const { message, fields: { setting, line, remedy, flags } } of notices) {
     if (flags !== undefined) changes.push(`${message}: ${flags}`);

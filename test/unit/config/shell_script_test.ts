@@ -22,7 +22,7 @@ const env = { PATH: process.env.PATH, RESCUE: "no", ZOOCFGDIR: directory };
 function read(sample: string) {
   const text = sample.replaceAll("⏎", "\n").replace(/FLAG(\d)/g, "-Dzookeeper.acl$1=yes");
   writeFileSync(join(directory, "java.env"), text);
-  const files = collectConfigSources(undefined, { logLevel: "info", logFormat: "text" });
+  const files = collectConfigSources(undefined);
   const { entries, problems, notices } = readJavaFlags(join(directory, "zoo.cfg"), env, files);
   return { settings: Object.fromEntries(entries.map(({ key, value }) => [key, value])), problems, notices };
 }

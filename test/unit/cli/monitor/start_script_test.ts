@@ -21,7 +21,7 @@ function install(files: Record<string, string>): string {
 
 function check(home: string, conf = "conf") {
   const zooCfg = join(home, conf, "zoo.cfg");
-  return checkStartScript(zooCfg, collectConfigSources(zooCfg, { logLevel: "info", logFormat: "text" }));
+  return checkStartScript(zooCfg, collectConfigSources(zooCfg));
 }
 
 /** @returns Line and key of each flag that is an obstacle. */

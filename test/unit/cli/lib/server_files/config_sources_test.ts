@@ -8,8 +8,6 @@ import { configFlags } from "../../../../../cli/lib/server_files/server_flags.ts
 import { ConfigError, loadServerConfig } from "../../../../../src/config/zoo_cfg.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
-const defaults = { logLevel: "info", logFormat: "text" } as const;
-
 describe("the flags of zoon server", () => {
   test("stand for the keys that the command knows", () => {
     const known = defineServerCommand().options.map((option) => option.attributeName());
@@ -18,7 +16,6 @@ describe("the flags of zoon server", () => {
 
   test("override --set, which overrides the file", () => {
     const { overrides } = collectConfigSources(undefined, {
-      ...defaults,
       set: ["tickTime=1", "jute.maxbuffer = 2 "],
       tickTime: "3",
       fourLetterWords: "*",
@@ -34,7 +31,6 @@ describe("the flags of zoon server", () => {
   test("make a configuration", () => {
     const { config } = loadServerConfig(
       collectConfigSources(undefined, {
-        ...defaults,
         clientPort: "0",
         dataDir: "/d",
         id: "7",
@@ -49,7 +45,7 @@ describe("the flags of zoon server", () => {
   test("name directories from where the command is given: only in a file a relative one is worth a warning", () => {
     const storageOf = (flags: object) => {
       const { config, notices } = loadServerConfig(
-        collectConfigSources(undefined, { ...defaults, ...flags }),
+        collectConfigSources(undefined, { ...flags }),
       );
       return [config.storage.dataDir, config.storage.dataLogDir, notices.length];
     };
@@ -63,7 +59,7 @@ describe("the flags of zoon server", () => {
 
   test("recognize a command of zkServer.sh", () => {
     for (const word of ["start", "status"]) {
-      expect(() => collectConfigSources(word, defaults)).toThrow(
+      expect(() => collectConfigSources(word)).toThrow(
         `"${word}" is a zkServer.sh command. With Zoon, "zoon server`,
       );
     }
@@ -75,7 +71,7 @@ describe("the flags of zoon server", () => {
     ) {
       const error = (() => {
         try {
-          collectConfigSources(undefined, { ...defaults, ...flags });
+          collectConfigSources(undefined, { ...flags });
         } catch (caught) {
           return caught;
         }
@@ -91,15 +87,15 @@ describe("the file", () => {
     const directory = makeTempDir();
     const path = join(directory, "zoo.cfg");
     writeFileSync(path, "dataDir=/data\ntickTime=17\n");
-    expect(loadServerConfig(collectConfigSources(path, defaults)).config.tickMs).toBe(17);
+    expect(loadServerConfig(collectConfigSources(path)).config.tickMs).toBe(17);
 
     const missing = join(directory, "none.cfg");
-    expect(() => loadServerConfig(collectConfigSources(missing, defaults))).toThrow(
+    expect(() => loadServerConfig(collectConfigSources(missing))).toThrow(
       new ConfigError([{ where: missing, rule: "there is no such file" }]),
     );
     const nested = join(directory, "dir.cfg");
     mkdirSync(nested);
-    expect(() => loadServerConfig(collectConfigSources(nested, defaults))).toThrow(
+    expect(() => loadServerConfig(collectConfigSources(nested))).toThrow(
       `${nested}: this is a directory: specify a file in it, such as zoo.cfg`,
     );
   });
@@ -121,6 +117,6 @@ test.each([
   }
   const zooCfg = join(top, "zoo.cfg");
   writeFileSync(zooCfg, `clientPort=1\ndataDir=${top}/${dataDir}\ndataLogDir=${top}/${dataLogDir}`);
-  const { storage } = loadServerConfig(collectConfigSources(zooCfg, defaults)).config;
+  const { storage } = loadServerConfig(collectConfigSources(zooCfg)).config;
   expect(storage.dataLogDir).toBe(`${top}/${isSame ? dataDir : dataLogDir}`);
 });
