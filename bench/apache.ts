@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** `npm run bench:apache`: Zoon compared with Apache ZooKeeper on this machine, under each kind of load. */
 import type { Result } from "../cli/bench/result.ts";
-import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";

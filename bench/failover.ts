@@ -3,7 +3,7 @@
  * `npm run bench:failover`: how long no write succeeds after the leader is killed or falls silent, compared
  * with Apache.
  */
-import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { alternate, fillTree, startBench } from "./load.ts";
 import type { Rig } from "./rig.ts";

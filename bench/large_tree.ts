@@ -3,7 +3,7 @@
 import { cpSync, rmSync } from "node:fs";
 import { readCpuMs } from "../cli/bench/machine.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
 import { connect } from "../mod.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";

@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** `npm run bench:locks`: locks and elections of zoon/recipes compared with Curator's. */
 import { resolve } from "node:path";
-import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
 import { javaProgram } from "../test/interop/client_programs.ts";
 import { ensureCurator59 } from "../test/interop/recipe_clients.ts";
 import { benchCommand, runBench } from "./command.ts";

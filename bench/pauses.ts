@@ -1,7 +1,7 @@
 /** How long one client's small reads wait while other clients ask for much. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { sendFourLetterWord } from "../cli/lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord } from "../cli/lib/connect/four_letter_word.ts";
 import { forEachPipelined } from "../cli/lib/subtrees/subtree.ts";
 import type { ServerAddress as Address } from "../src/client/connection_string.ts";
 import { freePort } from "../src/local_ensemble/free_port.ts";

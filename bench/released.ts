@@ -4,7 +4,7 @@
  * The baseline stays 0.6.0: small losses against each previous release would add up unseen.
  */
 import { existsSync } from "node:fs";
-import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
 import { buildRelease } from "../packaging/executable/earlier_release.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";

@@ -3,8 +3,8 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
-import { CertificateFiles } from "../cli/lib/server_files/certificate_files.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
+import { CertificateFiles } from "../cli/lib/certificates/certificate_files.ts";
 import { freePort } from "../src/local_ensemble/free_port.ts";
 import { connect } from "../mod.ts";
 import { binary } from "../packaging/executable/build.ts";

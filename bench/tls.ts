@@ -2,8 +2,8 @@
 /** `npm run bench:tls`: Zoon compared with Apache ZooKeeper, with TLS for clients and between servers. */
 import { join } from "node:path";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { createWholeNumberParser } from "../cli/lib/kit/flags.ts";
-import { CertificateFiles } from "../cli/lib/server_files/certificate_files.ts";
+import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
+import { CertificateFiles } from "../cli/lib/certificates/certificate_files.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
 import {

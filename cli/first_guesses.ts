@@ -1,6 +1,6 @@
 /** Suggestions for unknown `zoon` commands that new users are likely to try. */
 import { quoteForShell } from "./lib/kit/text/shell_word.ts";
-import { serverActions } from "./lib/servers/server_actions.ts";
+import { serverActions } from "./lib/local_ensemble/server_actions.ts";
 import { commandTable } from "./shell/command_table.ts";
 import { findCommand } from "./shell/find_command.ts";
 

@@ -7,8 +7,8 @@ import { changingCommands, isHiddenCommand, isUnknownCommand, loadCommands } fro
 import { ExitCode } from "./lib/kit/errors.ts";
 import { continueIfOutputFails, hasOutputFailed, printedWarnings, writeErr } from "./lib/kit/output.ts";
 import { failIfUnfinished } from "./lib/kit/process/unfinished.ts";
-import { buildProgram, runProgram } from "./lib/kit/program.ts";
-import { refuseReplacedBytes } from "./lib/kit/replaced_bytes.ts";
+import { buildProgram, runProgram } from "./lib/kit/command_line/program.ts";
+import { refuseReplacedBytes } from "./lib/kit/command_line/replaced_bytes.ts";
 import { scriptFlag, sourcesEnvFiles, translateScriptCall } from "./setup/zk_scripts/names.ts";
 
 // Replace the runtime's warning handler, which adds a process id and a debugging hint to each warning.

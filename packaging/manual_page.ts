@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { loadCommands } from "../cli/command_table.ts";
-import { buildProgram } from "../cli/lib/kit/program.ts";
+import { buildProgram } from "../cli/lib/kit/command_line/program.ts";
 import { fitText } from "../cli/lib/kit/text/wrap_text.ts";
 import manifest from "../package.json";
 import { root } from "./repository.ts";

@@ -49,10 +49,16 @@ export const layers: Readonly<Record<string, number>> = {
 /** Modules of cli/lib/ → their layer. The commands are above all of them. */
 const sharedModules: Readonly<Record<string, number>> = {
   "lib/kit": 1,
-  "lib/server_files": 2,
-  "lib/servers": 3,
-  "lib/subtrees": 3,
-  "lib/checks": 4,
+  "lib/connect": 2,
+  "lib/certificates": 3,
+  "lib/local_ensemble": 3,
+  "lib/server_config": 3,
+  "lib/user_command": 3,
+  "lib/server_data": 4,
+  "lib/server_start": 5,
+  "lib/status": 5,
+  "lib/subtrees": 5,
+  "lib/checks": 6,
 };
 
 /** Folders of cli/ that hold several commands or modules. */

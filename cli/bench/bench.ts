@@ -1,4 +1,4 @@
-import { nothingListensThere } from "../lib/kit/connect/connection_problem.ts";
+import { nothingListensThere } from "../lib/connect/connection_problem.ts";
 import { CliError, failure } from "../lib/kit/errors.ts";
 import { writeAll, writeErr } from "../lib/kit/output.ts";
 import { getProgramName } from "../lib/kit/self.ts";

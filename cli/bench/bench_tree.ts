@@ -9,7 +9,7 @@ import { getInnerDetails, ZkError } from "../../src/client/errors.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { failure } from "../lib/kit/errors.ts";
-import { beginSession, connectTimeoutMs, openSession } from "../lib/kit/connect/session.ts";
+import { beginSession, connectTimeoutMs, openSession } from "../lib/connect/session.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
@@ -20,7 +20,7 @@ import { getOperation, needsKeys } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
 import type { Target } from "./target.ts";
-import { checkDataSize, chooseMaxWritesInFlight } from "../lib/kit/connect/large_requests.ts";
+import { checkDataSize, chooseMaxWritesInFlight } from "../lib/connect/large_requests.ts";
 
 /** Maximum attempts to delete the parent znode. Requests of broken connections may still add children. */
 const removalsMax = 5;

@@ -1,6 +1,6 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
-import { parseDurationFlag } from "../lib/kit/flags.ts";
+import { withTlsFlags } from "../lib/connect/tls_flags.ts";
+import { parseDurationFlag } from "../lib/kit/command_line/flags.ts";
 import { CommandWithHints } from "./first_guesses.ts";
 import { checkRates } from "./flags.ts";
 import {

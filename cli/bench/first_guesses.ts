@@ -1,10 +1,10 @@
 /** Recognizes common mistakes in the arguments of `zoon bench`, and suggests the correct command line. */
 import { Command, type ErrorOptions } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
-import { parseDuration } from "../lib/kit/flags.ts";
+import { parseDuration } from "../lib/kit/command_line/flags.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
-import { votersMax } from "../lib/servers/ensemble_limits.ts";
+import { votersMax } from "../lib/local_ensemble/ensemble_limits.ts";
 import { listFlags } from "./flags.ts";
 import { parseMix } from "./load/operations.ts";
 import { joinWords } from "./report/names.ts";

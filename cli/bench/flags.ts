@@ -4,10 +4,14 @@
  */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { fsyncDelayMs } from "../../src/local_ensemble/fsync_delay.ts";
-import { createMillisecondsParser, createWholeNumberParser, parseDurationFlag } from "../lib/kit/flags.ts";
+import {
+  createMillisecondsParser,
+  createWholeNumberParser,
+  parseDurationFlag,
+} from "../lib/kit/command_line/flags.ts";
 import { warnOnce } from "../lib/kit/output.ts";
-import { findTimeWarning } from "../lib/kit/value_warnings.ts";
-import { votersMax } from "../lib/servers/ensemble_limits.ts";
+import { findTimeWarning } from "../lib/kit/command_line/value_warnings.ts";
+import { votersMax } from "../lib/local_ensemble/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
 
 export interface SizeRange {

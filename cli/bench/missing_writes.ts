@@ -1,7 +1,7 @@
 /** Checks each server for a run's acknowledged writes. `load/ledger.ts` explains how they are counted. */
 import type { Stat, ZooKeeper } from "../../mod.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
-import { connectTimeoutMs, openSession } from "../lib/kit/connect/session.ts";
+import { connectTimeoutMs, openSession } from "../lib/connect/session.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
 import type { Bench } from "./bench.ts";
 import { createdDirectoryPath, keyPath } from "./load/layout.ts";

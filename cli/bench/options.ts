@@ -1,9 +1,9 @@
 /** The flags of `zoon bench`. `flags.ts` reads their values. */
 import { Option } from "@commander-js/extra-typings";
-import { collect, createWholeNumberParser, parseDurationFlag } from "../lib/kit/flags.ts";
-import { ensembleDirWithoutFlag } from "../lib/kit/local_ensemble.ts";
-import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
-import { basePortMax, observersMax } from "../lib/servers/ensemble_limits.ts";
+import { collect, createWholeNumberParser, parseDurationFlag } from "../lib/kit/command_line/flags.ts";
+import { ensembleDirWithoutFlag } from "../lib/connect/which_server/default_directories.ts";
+import { withTlsFlags } from "../lib/connect/tls_flags.ts";
+import { basePortMax, observersMax } from "../lib/local_ensemble/ensemble_limits.ts";
 import { CommandWithHints } from "./first_guesses.ts";
 import {
   createCountParser,

@@ -6,15 +6,15 @@
  * so that other work on the machine hits all alike. `comparison.ts` then compares each with the first.
  */
 import { dirname } from "node:path";
-import { getClientTls, omitInvalidServerNames } from "../lib/kit/connect/client_tls.ts";
-import { dropForeignTls, formatDroppedTls } from "../lib/kit/connect/foreign_tls.ts";
-import { chooseTarget, printEnsembleNotice } from "../lib/kit/connect/target.ts";
-import { tlsVariables } from "../lib/kit/connect/tls_flags.ts";
+import { getClientTls, omitInvalidServerNames } from "../lib/connect/client_tls.ts";
+import { dropForeignTls, formatDroppedTls } from "../lib/connect/foreign_tls.ts";
+import { chooseTarget, printEnsembleNotice } from "../lib/connect/which_server/target.ts";
+import { tlsVariables } from "../lib/connect/tls_flags.ts";
 import { CliError, wrongUsage } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import { getProgramName } from "../lib/kit/self.ts";
-import { isInMemory } from "../lib/server_files/emptied_directory.ts";
-import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
+import { isInMemory } from "../lib/kit/files/emptied_directory.ts";
+import { ChildEnsemble, makeTemporaryDirectory } from "../lib/local_ensemble/child_ensemble.ts";
 import { Bench, type Measurement, type RoundSettings } from "./bench.ts";
 import type { BenchFlags } from "./options.ts";
 import { chooseNextStep } from "./comparison.ts";

@@ -1,8 +1,8 @@
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { getClientTls } from "../lib/kit/connect/client_tls.ts";
-import { expandServerNames, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
-import { examineServer } from "../lib/servers/server_evidence.ts";
-import { computeServerRates } from "../lib/servers/server_rates.ts";
+import { getClientTls } from "../lib/connect/client_tls.ts";
+import { expandServerNames, readConnectionString } from "../lib/connect/server_addresses.ts";
+import { examineServer } from "../lib/status/server_evidence.ts";
+import { computeServerRates } from "../lib/status/server_rates.ts";
 import { medianOf, roundToThousandths } from "./statistics.ts";
 
 /** The ensemble under test. */

@@ -1,7 +1,7 @@
 import { Option } from "@commander-js/extra-typings";
-import { createClientCommand, serversHelp } from "../lib/kit/connect/client_flags.ts";
-import { collect, createWholeNumberParser } from "../lib/kit/flags.ts";
-import { runningDataDirHelp } from "../lib/servers/server_actions.ts";
+import { createClientCommand, serversHelp } from "../lib/connect/client_flags.ts";
+import { collect, createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
+import { runningDataDirHelp } from "../lib/local_ensemble/server_actions.ts";
 
 const more = `
 Prints the console's URL and serves the page until Ctrl-C. The page loads nothing from other sites. The console sends requests to

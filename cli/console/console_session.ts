@@ -5,7 +5,7 @@ import { type ClientOptions, openClient, type ZooKeeper } from "../../mod.ts";
 import { ChildLists } from "./child_lists.ts";
 import type { ConnectionView } from "./messages.ts";
 import { type PastRights, readPastRights } from "./past_rights.ts";
-import { anyRequestSize } from "../lib/kit/connect/large_requests.ts";
+import { anyRequestSize } from "../lib/connect/large_requests.ts";
 
 export interface SessionEvents {
   /** Called when the connection's state, server or failure reason changes. */

@@ -6,7 +6,7 @@ import {
   type ServerAddress,
 } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
-import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
+import type { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
 import { formatVersion } from "../lib/kit/version.ts";
 import { ClientProbe } from "./client_probe.ts";
 import { ConsoleService } from "./console_service.ts";

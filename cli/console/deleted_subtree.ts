@@ -3,9 +3,9 @@
  * deletion, which may take gigabytes of memory, so another process does it and prints the znodes.
  */
 import { z } from "zod";
-import { nodeDisk } from "../../src/io/node_disk.ts";
-import { loadZxid } from "../lib/server_files/load_moment.ts";
-import { findStorage } from "../lib/server_files/server_storage.ts";
+import { nodeDisk } from "../../src/io/disk/node_disk.ts";
+import { loadZxid } from "../lib/server_data/look_back/load_moment.ts";
+import { findStorage } from "../lib/server_data/server_storage.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { LineOutput } from "../lib/kit/output.ts";
 import { hex } from "../lib/kit/text/hex.ts";

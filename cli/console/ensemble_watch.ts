@@ -1,23 +1,23 @@
 /** Polls all servers for their state and figures while a page is open. */
 import { describeElection, readElection } from "../../src/admin/election_text.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { askLauncher } from "../lib/servers/control_client.ts";
-import { findDigestMismatches } from "../lib/servers/digest_findings.ts";
-import { formatLocalRemedy } from "../lib/servers/local_remedy.ts";
-import { addCountTrend } from "../lib/servers/mismatch_count.ts";
-import type { LocalServerView } from "../lib/servers/server_view.ts";
-import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
+import { askLauncher } from "../lib/local_ensemble/control_client.ts";
+import { findDigestMismatches } from "../lib/status/digest_findings.ts";
+import { formatLocalRemedy } from "../lib/status/local_remedy.ts";
+import { addCountTrend } from "../lib/status/mismatch_count.ts";
+import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import type { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
 import {
   examineServer,
   explainWaiting,
   readStatus,
   type ServerEvidence,
-} from "../lib/servers/server_evidence.ts";
-import { findDiskError } from "../lib/servers/server_findings.ts";
-import { computeServerRates, countLagTxns } from "../lib/servers/server_rates.ts";
-import { parseEpoch } from "../lib/servers/server_report.ts";
-import { explainSickness, findServerProblem, stateOf } from "../lib/servers/server_status.ts";
-import { formatWaitReason } from "../lib/servers/waiting.ts";
+} from "../lib/status/server_evidence.ts";
+import { findDiskError } from "../lib/status/server_findings.ts";
+import { computeServerRates, countLagTxns } from "../lib/status/server_rates.ts";
+import { parseEpoch } from "../lib/status/server_report.ts";
+import { explainSickness, findServerProblem, stateOf } from "../lib/status/server_status.ts";
+import { formatWaitReason } from "../lib/status/waiting.ts";
 import type { EnsembleView, Figures, Sample, ServerView } from "./ensemble_messages.ts";
 import { classifyChange, Happenings, Stage } from "./happenings.ts";
 import type { Member, Members } from "./members.ts";

@@ -1,12 +1,12 @@
 /** Reads the flags of `zoon console`. */
 import { existsSync } from "node:fs";
-import type { ClientFlags } from "../lib/kit/connect/client_flags.ts";
+import type { ClientFlags } from "../lib/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { isLoopback } from "./guard.ts";
 import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { requireValidPath } from "../lib/kit/znode_path.ts";
 import { normalizeText } from "../../src/base/text.ts";
-import { readWholeFile } from "../../src/io/read_input.ts";
+import { readWholeFile } from "../../src/io/disk/read_input.ts";
 
 export interface ConsoleFlags extends ClientFlags {
   readonly port: number;

@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { sendFourLetterWord, type WordAnswer } from "../lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord, type WordAnswer } from "../lib/connect/four_letter_word.ts";
 
 /**
  * @param own The server, as it stands in the connection string.

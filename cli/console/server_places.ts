@@ -1,12 +1,12 @@
 /**
  * Where the console finds the servers, the launcher of a local ensemble, and the logs that hold the history.
  */
-import { askLauncher } from "../lib/servers/control_client.ts";
-import { serverPaths } from "../lib/servers/ensemble_directory.ts";
-import { findLeaderId, isServing } from "../lib/servers/server_view.ts";
-import { chooseTarget } from "../lib/kit/connect/target.ts";
+import { askLauncher } from "../lib/local_ensemble/control_client.ts";
+import { serverPaths } from "../lib/local_ensemble/ensemble_directory.ts";
+import { findLeaderId, isServing } from "../lib/local_ensemble/server_view.ts";
+import { chooseTarget } from "../lib/connect/which_server/target.ts";
 import { failure } from "../lib/kit/errors.ts";
-import { readEnsemble } from "../lib/kit/running_ensemble.ts";
+import { readEnsemble } from "../lib/connect/which_server/running_ensemble.ts";
 import type { ConsoleFlags } from "./flags.ts";
 import type { ServerFiles } from "./znode_history.ts";
 

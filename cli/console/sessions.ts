@@ -2,7 +2,7 @@
 import { saysNotInWhitelist, saysNotServing } from "../../src/admin/refusal_text.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
-import type { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
+import type { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
 import type { SessionView, Watcher, WatchersReply } from "./messages.ts";
 
 const answerMaxMs = 2_000;

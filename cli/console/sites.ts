@@ -1,7 +1,7 @@
 /** Chooses the site for a request: one shared site, or a separate site for each logged-in user. */
 import { openClient } from "../../mod.ts";
 import { CliError } from "../lib/kit/errors.ts";
-import { openSession } from "../lib/kit/connect/session.ts";
+import { openSession } from "../lib/connect/session.ts";
 import { ConsoleSite, type SiteOptions } from "./console_site.ts";
 import type { ConsoleFlags } from "./flags.ts";
 import { parseBasicAuth } from "./guard.ts";

@@ -5,8 +5,8 @@
 import type { ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
 import { failure } from "../lib/kit/errors.ts";
-import type { Plan } from "../lib/subtrees/plan.ts";
-import { checkRestore, planRestore } from "../lib/subtrees/restore_subtree.ts";
+import type { Plan } from "../lib/subtrees/plans/plan.ts";
+import { checkRestore, planRestore } from "../lib/subtrees/plans/restore_subtree.ts";
 import { readDeletedSubtree } from "./deleted_subtree.ts";
 import type { LogPlace } from "./znode_history.ts";
 

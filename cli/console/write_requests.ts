@@ -11,19 +11,19 @@ import { describeWrongId, refuseLockout } from "../lib/subtrees/acls.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
 import { hex } from "../lib/kit/text/hex.ts";
-import { formatShortList } from "../lib/subtrees/plan_text.ts";
+import { formatShortList } from "../lib/subtrees/plans/plan_text.ts";
 import { readSubtree } from "../lib/subtrees/subtree_copy.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { applyTransfer, checkMovePaths, checkNewPath, planTransfer } from "../lib/subtrees/transfer.ts";
 import { collectForbidden, walk } from "../lib/subtrees/walk.ts";
-import type { ApplyOptions } from "../lib/subtrees/apply_plan.ts";
+import type { ApplyOptions } from "../lib/subtrees/plans/apply_plan.ts";
 import type { Deletion, Preview, Written, ZnodeVersion } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
 import { planUndelete } from "./undelete.ts";
 import type { LogPlace } from "./znode_history.ts";
-import { checkDataSize } from "../lib/kit/connect/large_requests.ts";
+import { checkDataSize } from "../lib/connect/large_requests.ts";
 import { dropNestedPaths } from "../lib/subtrees/nested_paths.ts";
-import { applyRestore } from "../lib/subtrees/restore_subtree.ts";
+import { applyRestore } from "../lib/subtrees/plans/restore_subtree.ts";
 
 /** Maximum number of znodes in one copy: all of them are in memory at once. */
 const copyMax = 100_000;

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { createWholeNumberParser } from "../lib/kit/flags.ts";
+import { createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
 
 /**
  * `zoon foreground`: becomes a command that has the terminal. Hidden from users; see
@@ -11,10 +11,10 @@ export function defineForegroundCommand() {
     .argument("<command...>", "program and its arguments")
     .passThroughOptions()
     .action(async (command) => {
-      const { becomeForeground } = await import("../lib/kit/process/job_control.ts");
+      const { becomeForeground } = await import("../lib/user_command/job_control.ts");
       becomeForeground(command);
       // The command cannot be run. The attempt to spawn it will report why.
-      const { spawnCommand } = await import("../lib/kit/process/child_command.ts");
+      const { spawnCommand } = await import("../lib/user_command/child_command.ts");
       process.exitCode = await spawnCommand(command, {}).exited;
     });
 }
@@ -28,7 +28,7 @@ export function defineKillCommand() {
     .description("Kill a command started by another zoon process, and all its descendants.")
     .argument("<pid>", "first process of the command", createWholeNumberParser(2, 0x7fff_ffff))
     .action(async (pid) => {
-      const { ProcessGroups } = await import("../lib/kit/process/process_groups.ts");
+      const { ProcessGroups } = await import("../lib/user_command/process_groups.ts");
       const groups = new ProcessGroups(pid);
       // Stop the processes first, so that none can start a child between the search and the kill.
       groups.sendToAll("SIGSTOP");

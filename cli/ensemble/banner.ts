@@ -9,7 +9,7 @@ import {
   describeEnsembleSize,
   hasDefaultPorts,
   type Layout,
-} from "../lib/servers/layout.ts";
+} from "../lib/local_ensemble/layout.ts";
 import { formatTlsFlags } from "./ensemble_certificates.ts";
 
 export interface Banner {

@@ -1,10 +1,10 @@
-import { isInBackground } from "../lib/kit/process/job_control.ts";
+import { isInBackground } from "../lib/user_command/job_control.ts";
 import { getProgramName, getProgramNameForAnyDirectory } from "../lib/kit/self.ts";
 import { chooseStyler, supportsCursorMovement } from "../lib/kit/text/style.ts";
 import { formatTlsFlags } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import type { Display } from "./launcher_event.ts";
-import { connectionString, countLayoutVoters, type Layout } from "../lib/servers/layout.ts";
+import { connectionString, countLayoutVoters, type Layout } from "../lib/local_ensemble/layout.ts";
 import { LiveDisplay } from "./live_display.ts";
 import { formatExampleCommands } from "./next_steps.ts";
 import { createJsonDisplay, createPlainDisplay } from "./line_displays.ts";

@@ -8,8 +8,8 @@ import {
   type Layout,
   planLayout,
   withBasePort,
-} from "../lib/servers/layout.ts";
-import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
+} from "../lib/local_ensemble/layout.ts";
+import { formatDataDirFlag } from "../lib/connect/which_server/default_directories.ts";
 import {
   describeBusyPorts,
   findBusyPorts,

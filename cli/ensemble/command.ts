@@ -2,11 +2,11 @@ import { Command, Option } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../src/local_ensemble/fsync_delay.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
-import { collect, createMillisecondsParser, createWholeNumberParser } from "../lib/kit/flags.ts";
-import { ensembleDirWithoutFlag } from "../lib/kit/local_ensemble.ts";
+import { collect, createMillisecondsParser, createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
+import { ensembleDirWithoutFlag } from "../lib/connect/which_server/default_directories.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
-import type * as Orders from "../lib/servers/ensemble_orders.ts";
+import type * as Orders from "../lib/local_ensemble/ensemble_orders.ts";
 import {
   delayHelp,
   runningDataDirHelp,
@@ -14,9 +14,9 @@ import {
   serverActionNames,
   serverActions,
   undoneStates,
-} from "../lib/servers/server_actions.ts";
-import type { ServersAnswer } from "../lib/servers/servers_answer.ts";
-import { basePortMax, observersMax, votersMax } from "../lib/servers/ensemble_limits.ts";
+} from "../lib/local_ensemble/server_actions.ts";
+import type { ServersAnswer } from "../lib/kit/servers_answer.ts";
+import { basePortMax, observersMax, votersMax } from "../lib/local_ensemble/ensemble_limits.ts";
 
 const more = `
 With a command after --, it starts the servers, runs the command with ZOON_SERVER set, and stops them.
@@ -172,9 +172,10 @@ async function runControlCommand(
   { dataDir, json }: OrderFlags,
   order: (orders: typeof Orders, dataDir: string) => Promise<ServersAnswer>,
 ): Promise<void> {
-  const { printAnswer } = await import("../lib/servers/servers_answer.ts");
-  const orders = await import("../lib/servers/ensemble_orders.ts");
-  const ensemble = dataDir ?? await (await import("../lib/kit/connect/target.ts")).chooseControlledEnsemble();
+  const { printAnswer } = await import("../lib/kit/servers_answer.ts");
+  const orders = await import("../lib/local_ensemble/ensemble_orders.ts");
+  const ensemble = dataDir ??
+    await (await import("../lib/connect/which_server/target.ts")).chooseControlledEnsemble();
   process.exitCode = printAnswer(await order(orders, ensemble), json === true);
 }
 

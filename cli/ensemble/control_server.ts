@@ -1,7 +1,11 @@
 import { rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
-import { readLine, toSocketAddress } from "../lib/kit/launcher_socket.ts";
-import { type ControlReply, type ControlRequest, controlRequest } from "../lib/servers/control_protocol.ts";
+import { readLine, toSocketAddress } from "../lib/connect/which_server/launcher_socket.ts";
+import {
+  type ControlReply,
+  type ControlRequest,
+  controlRequest,
+} from "../lib/local_ensemble/control_protocol.ts";
 
 /** How long the launcher waits for pending replies when it exits, in ms. */
 const lastAnswersMs = 1_000;

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseProperties } from "../../src/quorum/properties.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
-import type { Setting } from "../lib/servers/server_zoo_cfg.ts";
+import type { Setting } from "../lib/local_ensemble/server_zoo_cfg.ts";
 
 /** Name of the certificates' directory inside the ensemble's directory. */
 const certificatesName = "certificates";
@@ -13,7 +13,7 @@ const leftDaysMin = 30;
 
 /** Makes missing certificates, and renews those that expire soon. @throws {CliError} */
 export async function ensureCertificates(directory: string): Promise<void> {
-  const { CertificateFiles } = await import("../lib/server_files/certificate_files.ts");
+  const { CertificateFiles } = await import("../lib/certificates/certificate_files.ts");
   const files = await CertificateFiles.open(join(directory, certificatesName), { days, renew: true });
   for (const owner of [{ name: "server", hosts: ["localhost", "127.0.0.1", "::1"] }, { name: "client" }]) {
     const { expires } = await files.ensureCertificate(owner, { days, renew: false });

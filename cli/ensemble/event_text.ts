@@ -2,9 +2,9 @@ import { describeElection } from "../../src/admin/election_text.ts";
 import { showText } from "../lib/kit/text/show.ts";
 import { type Paint, plain } from "../lib/kit/text/style.ts";
 import type { LauncherEvent } from "./launcher_event.ts";
-import { connectionString, describeEnsembleSize } from "../lib/servers/layout.ts";
-import { formatLayoutTable, stateStyles } from "../lib/servers/server_table.ts";
-import type { LocalServerView } from "../lib/servers/server_view.ts";
+import { connectionString, describeEnsembleSize } from "../lib/local_ensemble/layout.ts";
+import { formatLayoutTable, stateStyles } from "../lib/local_ensemble/server_table.ts";
+import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
 
 /** @returns Example commands for a new user. */
 export type Hints = (leader: number) => readonly string[];

@@ -2,17 +2,17 @@ import { existsSync } from "node:fs";
 import { readElection } from "../../src/admin/election_text.ts";
 import { fsyncDelayMs } from "../../src/local_ensemble/fsync_delay.ts";
 import { LocalEnsemble } from "../../src/local_ensemble/local_ensemble.ts";
-import type { ActionResult, ControlReply, ControlRequest } from "../lib/servers/control_protocol.ts";
-import { type ServerAction, undoneStates } from "../lib/servers/server_actions.ts";
-import { serverPaths } from "../lib/servers/ensemble_directory.ts";
+import type { ActionResult, ControlReply, ControlRequest } from "../lib/local_ensemble/control_protocol.ts";
+import { type ServerAction, undoneStates } from "../lib/local_ensemble/server_actions.ts";
+import { serverPaths } from "../lib/local_ensemble/ensemble_directory.ts";
 import type { Display } from "./launcher_event.ts";
-import { connectionString, type Layout, type PlannedServer } from "../lib/servers/layout.ts";
+import { connectionString, type Layout, type PlannedServer } from "../lib/local_ensemble/layout.ts";
 import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { Monitor } from "./monitor.ts";
 import { ServerProcess } from "./server_process.ts";
 import { describeBusyPort, findBusyPorts } from "./ports.ts";
-import { findLeaderId, isServing, type LocalServerView } from "../lib/servers/server_view.ts";
-import { parseEpoch, parseMntrFigures } from "../lib/servers/server_report.ts";
+import { findLeaderId, isServing, type LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import { parseEpoch, parseMntrFigures } from "../lib/status/server_report.ts";
 import { findNamedServers } from "./named_servers.ts";
 
 /**

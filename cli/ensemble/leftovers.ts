@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
-import { readPid } from "../lib/kit/running_ensemble.ts";
-import { serverPaths } from "../lib/servers/ensemble_directory.ts";
-import type { Layout } from "../lib/servers/layout.ts";
+import { readPid } from "../lib/connect/which_server/running_ensemble.ts";
+import { serverPaths } from "../lib/local_ensemble/ensemble_directory.ts";
+import type { Layout } from "../lib/local_ensemble/layout.ts";
 import { isServerProcess } from "./process_table.ts";
 
 /** How long to wait for an orphaned server to exit, in ms: first on its own, then after a signal. */

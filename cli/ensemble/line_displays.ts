@@ -1,4 +1,4 @@
-import { connectionString } from "../lib/servers/layout.ts";
+import { connectionString } from "../lib/local_ensemble/layout.ts";
 import { formatEventLines, type Hints } from "./event_text.ts";
 import type { Display, LauncherEvent } from "./launcher_event.ts";
 

@@ -3,8 +3,8 @@ import { wrapIndented } from "../lib/kit/text/wrap_text.ts";
 import { type Banner, formatBanner } from "./banner.ts";
 import { formatEventLines } from "./event_text.ts";
 import type { Display, LauncherEvent } from "./launcher_event.ts";
-import { formatServerTable } from "../lib/servers/server_table.ts";
-import type { LocalServerView } from "../lib/servers/server_view.ts";
+import { formatServerTable } from "../lib/local_ensemble/server_table.ts";
+import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
 
 /** A terminal that shows a live table. */
 export interface Terminal {

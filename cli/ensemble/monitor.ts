@@ -1,7 +1,7 @@
-import { sendFourLetterWord } from "../lib/kit/connect/four_letter_word.ts";
-import { parseSrvrAnswer, type ServerFinding } from "../lib/servers/server_report.ts";
+import { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
+import { parseSrvrAnswer, type ServerFinding } from "../lib/status/server_report.ts";
 import type { ServerProcess } from "./server_process.ts";
-import { isServing, type LocalServerView, toServerState } from "../lib/servers/server_view.ts";
+import { isServing, type LocalServerState, type LocalServerView } from "../lib/local_ensemble/server_view.ts";
 import { readRssBytes } from "./process_table.ts";
 
 /** A server that does not answer within this many ms is reported as silent. */
@@ -221,4 +221,18 @@ function createInitialView({ id, isObserver, address, ports, logFile }: ServerPr
     fsyncDelayMs: 0,
     log: logFile,
   };
+}
+
+/** @returns The state of a running server, by its answer to `srvr`. */
+function toServerState(finding: ServerFinding): LocalServerState {
+  switch (finding.kind) {
+    case "serving":
+      return finding.report.mode;
+    case "looking":
+      return "looking";
+    case "forbidden":
+      return "silent";
+    case "unreachable":
+      return finding.nothingListens ? "starting" : "silent";
+  }
 }

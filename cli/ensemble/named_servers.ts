@@ -1,4 +1,4 @@
-import { findLeaderId, type LocalServerView } from "../lib/servers/server_view.ts";
+import { findLeaderId, type LocalServerView } from "../lib/local_ensemble/server_view.ts";
 
 /**
  * Finds the servers for words on the command line: ids, or `leader`.

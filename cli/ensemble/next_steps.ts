@@ -1,4 +1,4 @@
-import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
+import { formatDataDirFlag } from "../lib/connect/which_server/default_directories.ts";
 
 /** @returns Example commands for another terminal in the same directory, formatted for a pipe. */
 export function formatExampleCommands(

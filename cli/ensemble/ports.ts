@@ -1,8 +1,8 @@
 import { isPortFree, reserveBlocks } from "../../src/local_ensemble/free_port.ts";
 import { describePortOwner, findPortOwner, type PortOwner } from "../lib/kit/process/port_owner.ts";
-import { computeConsolePort, type Layout, planLayout } from "../lib/servers/layout.ts";
-import { basePortMax } from "../lib/servers/ensemble_limits.ts";
-import { formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
+import { computeConsolePort, type Layout, planLayout } from "../lib/local_ensemble/layout.ts";
+import { basePortMax } from "../lib/local_ensemble/ensemble_limits.ts";
+import { formatDataDirFlag } from "../lib/connect/which_server/default_directories.ts";
 import { findServerByPid } from "./process_table.ts";
 
 export interface ServerPort {

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { readSystemFile } from "../../src/io/process/system_file.ts";
 import { readWorkingSet } from "../../src/io/process/windows_processes.ts";
-import { isEnsemble } from "../lib/servers/ensemble_directory.ts";
+import { isEnsemble } from "../lib/local_ensemble/ensemble_directory.ts";
 
 /**
  * @returns The command line of a process, with a blank after each word; empty if it has ended or the system

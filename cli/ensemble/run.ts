@@ -4,20 +4,23 @@ import { rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { DiskError } from "../../src/base/disk.ts";
 import { createFileWriter, LineWriter } from "../../src/io/stderr_log.ts";
-import { nodeDisk } from "../../src/io/node_disk.ts";
+import { nodeDisk } from "../../src/io/disk/node_disk.ts";
 import { processIdentity } from "../../src/io/process/process_identity.ts";
 import { type DataLock, lockDataDir } from "../../src/storage/data_lock.ts";
 import { DataDirectoryError } from "../../src/storage/errors.ts";
-import { openBuiltInConsole } from "../lib/kit/built_in_console.ts";
+import { openBuiltInConsole } from "../lib/server_start/built_in_console.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../lib/kit/errors.ts";
 import { hasOutputFailed, reportStdoutFailure } from "../lib/kit/output.ts";
 import { getOwnCommand, getProgramName } from "../lib/kit/self.ts";
-import { announceDefaultEnsemble } from "../lib/kit/default_ensemble.ts";
-import { ensembleDirWithoutFlag, formatDataDirFlag } from "../lib/kit/local_ensemble.ts";
-import { readPid } from "../lib/kit/running_ensemble.ts";
+import { announceDefaultEnsemble } from "../lib/connect/which_server/default_ensemble.ts";
+import {
+  ensembleDirWithoutFlag,
+  formatDataDirFlag,
+} from "../lib/connect/which_server/default_directories.ts";
+import { readPid } from "../lib/connect/which_server/running_ensemble.ts";
 import { chooseDisplay } from "./choose_display.ts";
 import { chooseLayout, describeSizeMismatch } from "./choose_layout.ts";
-import { askLauncher } from "../lib/servers/control_client.ts";
+import { askLauncher } from "../lib/local_ensemble/control_client.ts";
 import { serveControl } from "./control_server.ts";
 import {
   launcherPidFile,
@@ -27,11 +30,11 @@ import {
   wipeEnsemble,
   writeEnsemble,
   writeMissingFiles,
-} from "../lib/servers/ensemble_directory.ts";
+} from "../lib/local_ensemble/ensemble_directory.ts";
 import { buildTlsSettings, ensureCertificates, readCertificateSettings } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import { Launcher } from "./launcher.ts";
-import { computeConsolePort, hasDefaultPorts, type Layout } from "../lib/servers/layout.ts";
+import { computeConsolePort, hasDefaultPorts, type Layout } from "../lib/local_ensemble/layout.ts";
 import { stopOrphanedServers } from "./leftovers.ts";
 import { checkSettings, findIgnoredSettings, parseSettings } from "./settings.ts";
 import { makeDirectory } from "../lib/kit/files/make_directory.ts";

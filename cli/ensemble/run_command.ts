@@ -1,6 +1,6 @@
 import { delimiter, dirname } from "node:path";
 import { onParentEnd } from "../../src/io/process/parent_process.ts";
-import { dropForeignTls, formatDroppedTls } from "../lib/kit/connect/foreign_tls.ts";
+import { dropForeignTls, formatDroppedTls } from "../lib/connect/foreign_tls.ts";
 import { CliError, ExitCode } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import {
@@ -8,9 +8,9 @@ import {
   type CommandSignal,
   isTerminationSignal,
   SignalListener,
-} from "../lib/kit/process/child_command.ts";
+} from "../lib/user_command/child_command.ts";
 import { getSignalExitCode } from "../lib/kit/process/interruption.ts";
-import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
+import { ChildEnsemble, makeTemporaryDirectory } from "../lib/local_ensemble/child_ensemble.ts";
 import type { EnsembleFlags } from "./flags.ts";
 
 /** Delay between SIGTERM and SIGKILL for processes that the command leaves behind, in ms. */

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { type EndSignal, LocalServer } from "../../src/local_ensemble/local_server.ts";
 import { WindowsJob } from "../../src/io/process/windows_processes.ts";
-import type { ServerPaths } from "../lib/servers/ensemble_directory.ts";
-import type { PlannedServer } from "../lib/servers/layout.ts";
-import { plainEnds } from "../lib/servers/server_view.ts";
+import type { ServerPaths } from "../lib/local_ensemble/ensemble_directory.ts";
+import type { PlannedServer } from "../lib/local_ensemble/layout.ts";
+import { plainEnds } from "../lib/local_ensemble/server_view.ts";
 import { findExitReason } from "./log_reason.ts";
 
 /** Number of bytes at the end of the log that are searched to find out why the process exited. */

@@ -3,9 +3,9 @@ import { explainIgnoredLine, unusedApacheKeys } from "../../src/config/key_repor
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readFile } from "../lib/kit/files/read_file.ts";
-import { previewServerZooCfg, serverPaths } from "../lib/servers/ensemble_directory.ts";
-import type { Layout } from "../lib/servers/layout.ts";
-import { isOwnKey, newServerZooCfg, type Setting } from "../lib/servers/server_zoo_cfg.ts";
+import { previewServerZooCfg, serverPaths } from "../lib/local_ensemble/ensemble_directory.ts";
+import type { Layout } from "../lib/local_ensemble/layout.ts";
+import { isOwnKey, newServerZooCfg, type Setting } from "../lib/local_ensemble/server_zoo_cfg.ts";
 
 /**
  * Reads the keys of zoo.cfg that flags set.

@@ -1,5 +1,5 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { collect, createWholeNumberParser } from "../lib/kit/flags.ts";
+import { collect, createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
 
 const more = `
 Without ZOO_CFG it runs standalone on 127.0.0.1:2181 with its data in ./zoon-data. Flags override
@@ -61,7 +61,7 @@ export function defineServerCommand() {
     .addHelpText("after", more)
     .action(async (file, flags, command) => {
       if (flags.sampleConfig) return (await import("./print_sample.ts")).printSample(command);
-      const { runServer } = await import("../lib/servers/run_server.ts");
+      const { runServer } = await import("../lib/server_start/run_server.ts");
       await runServer(file, flags);
     });
 }

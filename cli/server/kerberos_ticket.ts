@@ -9,7 +9,7 @@ export function defineKerberosTicketCommand() {
     .description("Get a Kerberos ticket for another server. Runs in a server thread.")
     .addArgument(new Argument("<order>", "the ticket request, as JSON"))
     .action(async (order) => {
-      const { getTicket } = await import("../../src/io/kerberos_tickets.ts");
+      const { getTicket } = await import("../../src/io/kerberos/kerberos_tickets.ts");
       postMessage(getTicket(order));
     });
 }

@@ -1,6 +1,6 @@
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { writeErr, writeOut } from "../lib/kit/output.ts";
-import { sampleConfig } from "../lib/server_files/sample_config.ts" with { type: "macro" };
+import { sampleConfig } from "../lib/server_config/sample_config.ts" with { type: "macro" };
 
 export function printSample(command: CommandUnknownOpts): void {
   const given = command.options.filter((option) =>

@@ -1,13 +1,13 @@
 import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typings";
 import { decodeApacheText } from "../../src/base/text.ts";
-import { readWholeFile } from "../../src/io/read_input.ts";
-import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/kit/connect/client_flags.ts";
+import { readWholeFile } from "../../src/io/disk/read_input.ts";
+import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
-import type { Expected } from "../lib/kit/expected_word.ts";
-import { withValueRules } from "../lib/kit/flag_checks.ts";
-import { collect, createMillisecondsParser } from "../lib/kit/flags.ts";
-import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
-import { refuseReplacedBytes } from "../lib/kit/replaced_bytes.ts";
+import type { Expected } from "../lib/kit/command_line/expected_word.ts";
+import { withValueRules } from "../lib/kit/command_line/flag_checks.ts";
+import { collect, createMillisecondsParser } from "../lib/kit/command_line/flags.ts";
+import { withTlsFlags } from "../lib/connect/tls_flags.ts";
+import { refuseReplacedBytes } from "../lib/kit/command_line/replaced_bytes.ts";
 import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./shell_options.ts";
 
 const more = `
@@ -97,14 +97,14 @@ export function defineShellCommand() {
     .addHelpText("after", more)
     .action(async (words, flags, command) => {
       const { runShell } = await import("./run.ts");
-      const { readCredentials } = await import("../lib/kit/connect/credentials.ts");
+      const { readCredentials } = await import("../lib/connect/credentials.ts");
       const isScript = flags.file !== undefined || flags.check === true || flags.var !== undefined;
       if (isScript && words.length > 0) {
         throw wrongUsage(
           `-f, --var and --check are for scripts, not for a single command such as ${words[0]}`,
         );
       }
-      const target = await import("../lib/kit/connect/target.ts");
+      const target = await import("../lib/connect/which_server/target.ts");
       const server = await target.chooseServers(flags.server, {
         findUsualServers: () => target.findInstalledServer("localhost"),
         // `zkCli.sh` does not search other directories for an ensemble.

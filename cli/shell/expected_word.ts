@@ -1,5 +1,5 @@
 /** Finds what Tab may complete next in a shell command, both at the prompt and after `zoon shell`. */
-import { type Expected, offerWords } from "../lib/kit/expected_word.ts";
+import { type Expected, offerWords } from "../lib/kit/command_line/expected_word.ts";
 import { findCommand } from "./find_command.ts";
 import { findFlag, listFlagNames, operandAt } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";

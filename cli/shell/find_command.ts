@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
-import { serverActions } from "../lib/servers/server_actions.ts";
+import { serverActions } from "../lib/local_ensemble/server_actions.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import { splitLine } from "./words.ts";
 

@@ -2,7 +2,7 @@
 import type { Json } from "../lib/kit/text/json.ts";
 import type { FlagSpec, FlagTable } from "./shell_command.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
-import { parseDuration } from "../lib/kit/flags.ts";
+import { parseDuration } from "../lib/kit/command_line/flags.ts";
 import { fromBase64, toBase64, tryDecodeUtf8 } from "../lib/kit/text/show.ts";
 import type { Word } from "./words.ts";
 

@@ -1,6 +1,10 @@
 import { findClosestWord, findMisspeltFlag } from "../../src/base/nearest.ts";
 import { type CliError, wrongUsage } from "../lib/kit/errors.ts";
-import { findSwallowedFlag, findTextWarning, findTimeWarning } from "../lib/kit/value_warnings.ts";
+import {
+  findSwallowedFlag,
+  findTextWarning,
+  findTimeWarning,
+} from "../lib/kit/command_line/value_warnings.ts";
 import { decodeBase64 } from "./operands.ts";
 import { findPathWarnings, notAPattern, refuseEmptyVariable, resolvePath } from "./place.ts";
 import { asText, findWordMistake, type WordRole } from "./script/word_mistakes.ts";

@@ -1,7 +1,7 @@
 import { ExitCode, wrongUsage } from "../lib/kit/errors.ts";
 import { describeFailure } from "../lib/kit/error_text.ts";
 import { isTerminal } from "../../src/io/process/is_terminal.ts";
-import { isStdinName, readWholeInput, streamStdin } from "../../src/io/read_input.ts";
+import { isStdinName, readWholeInput, streamStdin } from "../../src/io/disk/read_input.ts";
 import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { decodeLines } from "../lib/kit/text/lines.ts";
 import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";

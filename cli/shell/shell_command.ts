@@ -11,7 +11,7 @@ import type { Json } from "../lib/kit/text/json.ts";
 import type { Progress } from "../lib/kit/text/progress.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
 import type { LineHistory } from "./line_history.ts";
-import type { PendingWrites } from "../lib/subtrees/pending_writes.ts";
+import type { PendingWrites } from "../lib/subtrees/plans/pending_writes.ts";
 import type { ParentsAhead } from "./script/parents_ahead.ts";
 import type { Word } from "./words.ts";
 

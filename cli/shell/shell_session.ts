@@ -8,13 +8,13 @@ import {
   type ZooKeeper,
 } from "../../mod.ts";
 import { CliError, ExitCode, failure, isWrongUsage, wrongUsage } from "../lib/kit/errors.ts";
-import { readClientByteLimits } from "../lib/kit/connect/apache_client_settings.ts";
-import { getClientTls } from "../lib/kit/connect/client_tls.ts";
-import { diagnose } from "../lib/kit/connect/diagnosis.ts";
+import { readClientByteLimits } from "../lib/connect/apache_client_settings.ts";
+import { getClientTls } from "../lib/connect/client_tls.ts";
+import { diagnose } from "../lib/connect/diagnosis.ts";
 import { hex } from "../lib/kit/text/hex.ts";
-import { formatConnectFailure, waitForSession } from "../lib/kit/connect/session.ts";
+import { formatConnectFailure, waitForSession } from "../lib/connect/session.ts";
 import type { ShellOptions } from "./shell_options.ts";
-import { anyRequestSize } from "../lib/kit/connect/large_requests.ts";
+import { anyRequestSize } from "../lib/connect/large_requests.ts";
 
 /** How long a command waits for a connection without `--wait-for-connection`, in ms. */
 const connectTimeoutMs = 5_000;

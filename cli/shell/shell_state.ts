@@ -7,7 +7,7 @@ import {
   type WatchListener,
   type ZooKeeper,
 } from "../../mod.ts";
-import { isStdinName, readWholeInput } from "../../src/io/read_input.ts";
+import { isStdinName, readWholeInput } from "../../src/io/disk/read_input.ts";
 import { ExitCode, failure, interrupted, wrongUsage } from "../lib/kit/errors.ts";
 import type { Failure } from "../lib/kit/error_text.ts";
 import { explainRefusal } from "../lib/kit/explain_refusal.ts";
@@ -28,7 +28,7 @@ import {
   formatWatchEvent,
   watchEventToJson,
 } from "./watch_text.ts";
-import { checkDataSize, needsRaisedMaxBuffer } from "../lib/kit/connect/large_requests.ts";
+import { checkDataSize, needsRaisedMaxBuffer } from "../lib/connect/large_requests.ts";
 import { showText } from "../lib/kit/text/show.ts";
 import { notAPattern } from "./place.ts";
 

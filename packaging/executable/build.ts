@@ -20,7 +20,7 @@ import {
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
 import manifest from "../../package.json";
-import { npmCommand } from "../../src/io/bun_runtime.ts";
+import { npmCommand } from "../../src/io/process/bun_runtime.ts";
 import { isMachO, isSignatureValid, signMachO } from "./sign_macho.ts";
 import { tryLock } from "../file_lock.ts";
 import { root } from "../repository.ts";

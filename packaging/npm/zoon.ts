@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import process from "node:process";
 import { operatorSignals } from "../../src/io/process/operator_signals.ts";
 import { onParentEnd } from "../../src/io/process/parent_process.ts";
-import { resolveZoonCommand } from "../../src/io/zoon_program.ts";
+import { resolveZoonCommand } from "../../src/io/process/zoon_program.ts";
 
 const stop = (error: unknown): never => {
   console.error(`zoon: ${error instanceof Error ? error.message : error}`);

@@ -7,7 +7,7 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadCommands } from "../../cli/command_table.ts";
-import { buildProgram } from "../../cli/lib/kit/program.ts";
+import { buildProgram } from "../../cli/lib/kit/command_line/program.ts";
 import { extractText, parsePage, selectBlocks } from "../../cli/setup/guide/markdown.ts";
 import { readManual } from "../../cli/setup/guide/read_pages.ts";
 import { commandTable } from "../../cli/shell/command_table.ts";

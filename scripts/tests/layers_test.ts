@@ -37,15 +37,15 @@ describe("imports", () => {
       `cli/${from} imports cli/${to}: move what both need into a module of cli/lib/ below them`,
     ];
     const top = "cli/monitor/top/run.ts";
-    expect(found({ [top]: ["../../lib/servers/a.ts", "./load.ts"] })).toEqual([]);
+    expect(found({ [top]: ["../../lib/status/a.ts", "./load.ts"] })).toEqual([]);
     expect(refused("cli/main.ts", "./monitor/top/command.ts")).toEqual([]);
     expect(refused(top, "../status/run.ts")).toEqual(refusal("monitor/top", "monitor/status"));
     expect(refused(top, "../../shell/batch.ts")).toEqual(refusal("monitor/top", "shell"));
     expect(refused("cli/data/at/run.ts", "../../shell/batch.ts")).toEqual([]);
     expect(refused("cli/shell/commands/ls.ts", "../../bench/run.ts")).toEqual(refusal("shell", "bench"));
-    expect(refused("cli/lib/subtrees/a.ts", "../server_files/a.ts")).toEqual([]);
+    expect(refused("cli/lib/subtrees/a.ts", "../server_data/a.ts")).toEqual([]);
     expect(refused("cli/lib/subtrees/a.ts", "../../bench/run.ts")).toEqual(refusal("lib/subtrees", "bench"));
-    expect(refused("cli/lib/kit/a.ts", "../servers/a.ts")).toEqual(refusal("lib/kit", "lib/servers"));
+    expect(refused("cli/lib/kit/a.ts", "../status/a.ts")).toEqual(refusal("lib/kit", "lib/status"));
   });
 
   test("of src/ lead neither to tests nor to scripts, and a file outside any layer is named", () => {

@@ -1,7 +1,7 @@
 import type { Logger } from "../base/log.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../server/server.ts";
-import { prepareKerberos } from "./kerberos_setup.ts";
+import { prepareKerberos } from "./kerberos/kerberos_setup.ts";
 import { createMachineEnvironment } from "./machine.ts";
 import { ExpiryWarnings } from "./tls/expiry_warnings.ts";
 import type { WorkersOptions } from "./workers/start_with_workers.ts";
@@ -44,7 +44,9 @@ export async function serve(
   const http = (ports.admin ?? ports.metrics ?? ports.secureMetrics) &&
     new (await import("./network/http_ports.ts")).HttpPorts(ports, logger, certificates);
   const healthy: ServerEnvironment = { ...here, peerNetwork: peers, certificates, stopAsked, onRole };
-  const world = takesFaults ? (await import("./fault_orders.ts")).withFaultInjection(healthy) : healthy;
+  const world = takesFaults
+    ? (await import("./faults/fault_orders.ts")).withFaultInjection(healthy)
+    : healthy;
   const server = workers === undefined
     ? await startServer(config, world)
     : await (await import("./workers/start_with_workers.ts")).startWithWorkers(config, world, workers);

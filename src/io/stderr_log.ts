@@ -3,7 +3,7 @@ import { concatBytes } from "../base/bytes.ts";
 import type { LogFields, Logger, LogLevel } from "../base/log.ts";
 import { sessionIdToHex } from "../protocol/session_id.ts";
 import { addPriority, isStderrJournal, journalPriorities } from "./process/journal.ts";
-import { enlargeThreadPool } from "./thread_pool.ts";
+import { enlargeThreadPool } from "./process/thread_pool.ts";
 import { isTerminal } from "./process/is_terminal.ts";
 
 export type LogFormat = "text" | "json";

@@ -7,9 +7,9 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { connect } from "../library/client.ts";
-import { actAsBun } from "../io/bun_runtime.ts";
+import { actAsBun } from "../io/process/bun_runtime.ts";
 import { SystemClock } from "../io/system_clock.ts";
-import { findZoonExecutables, resolveZoonCommand } from "../io/zoon_program.ts";
+import { findZoonExecutables, resolveZoonCommand } from "../io/process/zoon_program.ts";
 import { fsyncDelayMs } from "./fsync_delay.ts";
 import type {
   KeptServerPlace,

@@ -6,7 +6,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
-import { nodeDisk } from "../../src/io/node_disk.ts";
+import { nodeDisk } from "../../src/io/disk/node_disk.ts";
 import { removeOldFile } from "../../src/storage/recovery/moved_files.ts";
 import { findPurgeableFiles } from "../../src/storage/snapshots/purge.ts";
 import type { Flavor } from "../kit/server.ts";

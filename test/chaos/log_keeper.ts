@@ -8,7 +8,7 @@
 import { existsSync, linkSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "../../src/base/log.ts";
-import { nodeDisk } from "../../src/io/node_disk.ts";
+import { nodeDisk } from "../../src/io/disk/node_disk.ts";
 import { counterOf } from "../../src/protocol/zxid.ts";
 import { type DatedFile, listByZxid } from "../../src/storage/file_names.ts";
 import { LogFileReader } from "../../src/storage/log/log_file_reader.ts";

@@ -2,11 +2,11 @@
 import { copyFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "bun:test";
-import { jaasVariable } from "../../cli/lib/kit/connect/client_flags.ts";
-import { beginKeyTabLogin } from "../../cli/lib/kit/connect/keytab_login.ts";
-import { createKerberosAcceptor } from "../../src/io/gssapi.ts";
-import { anyServer, getTicket } from "../../src/io/kerberos_tickets.ts";
-import { setLibcVariable } from "../../src/io/libc.ts";
+import { jaasVariable } from "../../cli/lib/connect/client_flags.ts";
+import { beginKeyTabLogin } from "../../cli/lib/connect/keytab_login.ts";
+import { createKerberosAcceptor } from "../../src/io/kerberos/gssapi.ts";
+import { anyServer, getTicket } from "../../src/io/kerberos/kerberos_tickets.ts";
+import { setLibcVariable } from "../../src/io/process/libc.ts";
 import { alike, withEnsemble } from "../kit/ensemble.ts";
 import { startProxy } from "../kit/proxy.ts";
 import { startServer } from "../kit/server.ts";

@@ -3,7 +3,7 @@
  */
 import { silentLogger } from "../../src/base/log.ts";
 import { type Random, randomBelow, seededRandom } from "../../src/base/random.ts";
-import { nodeDisk } from "../../src/io/node_disk.ts";
+import { nodeDisk } from "../../src/io/disk/node_disk.ts";
 import { CorruptLogError } from "../../src/storage/errors.ts";
 import { listByZxid } from "../../src/storage/file_names.ts";
 import { LogReader } from "../../src/storage/log/log_reader.ts";

@@ -1,7 +1,7 @@
 /** Data that years of writes would leave: counters, versions and zxids near their end. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { nodeDisk } from "../../src/io/node_disk.ts";
+import { nodeDisk } from "../../src/io/disk/node_disk.ts";
 import { openAcl } from "../../src/protocol/acl.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";

@@ -6,7 +6,7 @@ import { DiskError } from "../../src/base/disk.ts";
 import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import type { TraceEvent } from "../../src/base/trace.ts";
-import { packerFor } from "../../src/io/packers.ts";
+import { packerFor } from "../../src/io/disk/packers.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import { Database, type DatabaseEffects } from "../../src/storage/database.ts";
 import type { WorkDone } from "../../src/storage/disk_work.ts";

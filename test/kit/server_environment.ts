@@ -3,7 +3,7 @@ import type { Disk } from "../../src/base/disk.ts";
 import { silentLogger } from "../../src/base/log.ts";
 import type { Network } from "../../src/base/network.ts";
 import { seededRandom } from "../../src/base/random.ts";
-import { packerFor } from "../../src/io/packers.ts";
+import { packerFor } from "../../src/io/disk/packers.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 import type { RunningServer, ServerEnvironment } from "../../src/server/server.ts";
 import { ZnodeStore } from "../../src/tree/znode_store.ts";

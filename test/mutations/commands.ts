@@ -14,7 +14,7 @@ export const commands: readonly Mutation[] = [
   ...listMutations("src/workers/worker_words.ts", "test/unit/workers/worker_digest_test.ts", {
     "a worker's digest mismatch is only a log line": ["mergeWorkerDigests(view, this.#digests)", "view"],
   }),
-  ...listMutations("cli/lib/servers/digest_findings.ts", "test/unit/cli/lib/checks/hash_lists_test.ts", {
+  ...listMutations("cli/lib/status/digest_findings.ts", "test/unit/cli/lib/checks/hash_lists_test.ts", {
     "doctor takes a shorter list of hashes for another tree": [
       "known.every(({ digests }) => digests!.has(each))",
       "each !== undefined",

@@ -1,7 +1,7 @@
 import type { Mutation } from "./mutation.ts";
 
-const disk = "src/io/node_disk.ts";
-const thread = "src/io/txn_log_thread.ts";
+const disk = "src/io/disk/node_disk.ts";
+const thread = "src/io/disk/txn_log_thread.ts";
 const callsTest = "test/unit/io/disk_calls_test.ts";
 
 /** The machine's sockets and disk, which the simulator replaces. */

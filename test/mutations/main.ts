@@ -64,6 +64,11 @@ const isMechanical = [values.kind, values.since, values.again, values.draw].some
 try {
   const missing = Object.values(testsByPath).flatMap((tests) => tests ?? []).find((name) => !exists(name));
   if (missing !== undefined) throw new Error(`tests_by_path.ts names a test that does not exist: ${missing}`);
+  const sources = [...new Bun.Glob("{src,cli}/**/*").scanSync(root)].map((file) =>
+    file.replaceAll("\\", "/")
+  );
+  const unused = Object.keys(testsByPath).find((path) => !sources.some((file) => file.startsWith(path)));
+  if (unused !== undefined) throw new Error(`tests_by_path.ts has a path that names no file: ${unused}`);
   process.exit(await (isMechanical ? tryMutants() : tryMutations()));
 } catch (error) {
   console.error((error as Error).message);

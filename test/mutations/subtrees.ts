@@ -1,7 +1,7 @@
 import type { Mutation } from "./mutation.ts";
 
-const applyPlan = "cli/lib/subtrees/apply_plan.ts";
-const temporaryAcls = "cli/lib/subtrees/temporary_acls.ts";
+const applyPlan = "cli/lib/subtrees/plans/apply_plan.ts";
+const temporaryAcls = "cli/lib/subtrees/plans/temporary_acls.ts";
 const applyTest = "test/unit/cli/lib/subtrees/apply_plan_test.ts";
 
 /** Imports, copies and restores. */
@@ -29,7 +29,7 @@ export const subtrees: readonly Mutation[] = [
   },
   {
     bug: "any login may skip the znodes that it cannot read after an interrupted apply",
-    file: "cli/lib/subtrees/limited_parents.ts",
+    file: "cli/lib/subtrees/plans/limited_parents.ts",
     from: "ids.has(entry.id) || !mayLetIn(entry)",
     to: "true",
     noticedBy: [`${applyTest}#a login that did not lock`],

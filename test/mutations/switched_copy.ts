@@ -21,7 +21,9 @@ const ownNetwork = [...unshare("--net"), "sh", "-c", 'ip link set lo up && exec 
  * Threads run the text of functions in these files, and so cannot call switch.ts. Their mutants read the
  * variable by themselves, and count as reached by each test.
  */
-const threadFiles = ["txn_log_thread", "libc", "drive_flush"].map((name) => `src/io/${name}.ts`);
+const threadFiles = ["disk/txn_log_thread", "process/libc", "disk/drive_flush"].map((name) =>
+  `src/io/${name}.ts`
+);
 
 export interface TracedTest {
   readonly file: string;

@@ -1,17 +1,17 @@
 import type { Mutation } from "./mutation.ts";
 
-const dataRules = "cli/lib/server_files/data_rules.ts";
-const targetRules = "cli/lib/kit/connect/target_rules.ts";
-const rulesTest = "test/unit/cli/lib/kit/target_rules_test.ts";
+const dataRules = "cli/lib/server_data/look_back/data_rules.ts";
+const targetRules = "cli/lib/connect/which_server/target_rules.ts";
+const rulesTest = "test/unit/cli/lib/connect/target_rules_test.ts";
 
 /** The choice of a command's servers, ensemble and data. */
 export const targets: readonly Mutation[] = [
   {
     bug: "a local ensemble owns any host that has its port",
-    file: "cli/lib/kit/running_ensemble.ts",
+    file: "cli/lib/connect/which_server/running_ensemble.ts",
     from: '[ensembleHost, "localhost", "0.0.0.0"].includes(host.toLowerCase()) && ',
     to: "",
-    noticedBy: ["test/unit/cli/lib/kit/running_ensemble_test.ts"],
+    noticedBy: ["test/unit/cli/lib/connect/running_ensemble_test.ts"],
   },
   {
     bug: "a socket on another address counts as the listener",

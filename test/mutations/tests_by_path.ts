@@ -31,6 +31,11 @@ const ofEnsemble = e2e(
   "cli/ensemble/ensemble_tls",
   "cli/ensemble/temporary_ensemble",
 );
+const ofServers = [
+  ...unit("cli/server", "cli/monitor"),
+  ...e2e("server/server_flags", "server/workers"),
+  ...ofEnsemble,
+];
 
 /**
  * The paths that get mutants, in the order in which they run, and the tests that may notice a change there,
@@ -63,17 +68,17 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/session/": ["test/unit/session/", ...ofClients],
   "src/watch/": ["test/unit/watch/", ...ofClients],
   // The simulator replaces src/io, so it notices nothing there.
-  "src/io/txn_log_thread": ioTests("node_disk"),
-  "src/io/node_disk": ioTests("disk_calls", "node_disk", "garbage"),
-  "src/io/drive_flush": [],
+  "src/io/disk/txn_log_thread": ioTests("node_disk"),
+  "src/io/disk/node_disk": ioTests("disk_calls", "node_disk", "garbage"),
+  "src/io/disk/drive_flush": [],
   "src/io/network/send_queue": ioTests("bun_network"),
   "src/io/network/bun_socket": ioTests("bun_network"),
   "src/io/network/bun_network": ioTests("bun_network_failures", "bun_network", "peer_tls"),
   "src/io/network/peer_network": ioTests("peer_tls"),
   "src/io/network/node_network": ioTests("node_dial", "node_network", "node_network_tls", "trust_anchors"),
   "src/io/stderr_log": ioTests("thread_pool"),
-  "src/io/system_lock": [],
-  "src/io/network/cuttable_network": [],
+  "src/io/process/system_lock": [],
+  "src/io/faults/cuttable_network": [],
   "src/io/network/private_socket": ioTests("private_socket"),
   "src/io/tls/": ofTls,
   "src/io/network/http": [
@@ -83,8 +88,8 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   ],
   "src/io/workers/": ["test/e2e/server/workers_test.ts"],
   // Only test/interop/kerberos_*_test.ts reach it, and they download their KDC: try its mutants by hand.
-  "src/io/gssapi": [],
-  "src/io/kerberos_": ioTests("kerberos", "kerberos_schedule"),
+  "src/io/kerberos/gssapi": [],
+  "src/io/kerberos/": ioTests("kerberos", "kerberos_schedule"),
   "src/io/": ["test/unit/io/", "test/e2e/server/start_and_stop_test.ts"],
   "src/pipeline/plain_multi": unitFiles("replication/translated_writes"),
   "src/pipeline/": [...ofRequests, "test/conformance/", "standalone"],
@@ -94,6 +99,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "cli/ensemble/leftovers": null,
   "cli/ensemble/process_table": null,
   "cli/lib/kit/process/": null,
+  "cli/lib/user_command/": null,
   // No variable reaches the browser or the bundler.
   "cli/console/web/": null,
   "cli/console/bundle_page": null,
@@ -122,11 +128,9 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
     ...ofShell,
     ...ofData,
   ],
-  "cli/lib/servers/": [
-    ...unit("cli/lib/servers", "cli/server", "cli/monitor"),
-    ...e2e("server/server_flags", "server/workers"),
-    ...ofEnsemble,
-  ],
+  "cli/lib/local_ensemble/": [...unit("cli/lib/local_ensemble"), ...ofServers],
+  "cli/lib/server_start/": [...unit("cli/lib/server_start"), ...ofServers],
+  "cli/lib/status/": [...unit("cli/lib/status"), ...ofServers],
   "cli/lib/": [
     ...unit("cli/lib", "cli/shell", "cli/server"),
     ...flagTables,

@@ -1,4 +1,4 @@
-import { processStatus } from "../../../src/io/process_info.ts";
+import { processStatus } from "../../../src/io/process/process_info.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
 import type { BenchConnection } from "./bench_connection.ts";
 

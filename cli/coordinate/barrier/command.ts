@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
-import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { createWholeNumberParser, parseDurationFlag } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import { createWholeNumberParser, parseDurationFlag } from "../../lib/kit/command_line/flags.ts";
 
 const more = `
 Without --count it waits until the barrier is removed, and returns at once if there is none. --set

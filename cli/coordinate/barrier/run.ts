@@ -1,8 +1,8 @@
 import { ZkError, type ZooKeeper } from "../../../mod.ts";
 import { Barrier, DoubleBarrier, WaitTimeoutError } from "../../../src/recipes/mod.ts";
-import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
-import { HeldRun } from "../../lib/kit/process/held_command.ts";
+import { HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";

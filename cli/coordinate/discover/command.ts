@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
-import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { parseDurationFlag } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import { parseDurationFlag } from "../../lib/kit/command_line/flags.ts";
 
 const more = `
 Without a NAME it prints the names of all services below PATH. With one it prints address:port of

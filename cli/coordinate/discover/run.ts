@@ -9,7 +9,7 @@ import {
 } from "../../../src/recipes/mod.ts";
 import { storedData } from "../../../src/recipes/internals.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
-import { HeldRun } from "../../lib/kit/process/held_command.ts";
+import { HeldRun } from "../../lib/user_command/held_command.ts";
 import { warnOnce, writeOut } from "../../lib/kit/output.ts";
 import { canPublishHost } from "../../lib/kit/published_host.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
@@ -17,7 +17,7 @@ import { formatServer } from "../../../src/client/connection_string.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
-import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 
 export interface DiscoverFlags extends ClientFlags {
   readonly one?: true;

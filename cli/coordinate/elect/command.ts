@@ -1,5 +1,5 @@
-import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { parseDurationFlag } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import { parseDurationFlag } from "../../lib/kit/command_line/flags.ts";
 
 const more = `
 The command runs without a shell, and has a fencing token in ZOON_LEADER_TOKEN. If the leadership

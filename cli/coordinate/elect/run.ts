@@ -1,12 +1,12 @@
 import { ZkError } from "../../../mod.ts";
 import { type Candidate, Election, type Lock, LockTimeoutError } from "../../../src/recipes/mod.ts";
-import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
-import { chooseGraceMs, type HeldEnd, HeldRun } from "../../lib/kit/process/held_command.ts";
+import { chooseGraceMs, type HeldEnd, HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { refuseMixedLockKinds } from "../../lib/kit/process/lock_kinds.ts";
+import { refuseMixedLockKinds } from "../../lib/user_command/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon elect`. */

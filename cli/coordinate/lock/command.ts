@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
-import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { createWholeNumberParser, parseDurationFlag } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import { createWholeNumberParser, parseDurationFlag } from "../../lib/kit/command_line/flags.ts";
 
 const more = `
 The command runs without a shell, and has a fencing token in ZOON_LOCK_TOKEN. If the lock is about

@@ -7,12 +7,12 @@ import {
   ReadWriteLock,
   Semaphore,
 } from "../../../src/recipes/mod.ts";
-import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { CliError, ExitCode } from "../../lib/kit/errors.ts";
-import { chooseGraceMs, HeldRun } from "../../lib/kit/process/held_command.ts";
+import { chooseGraceMs, HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
-import { refuseMixedLockKinds } from "../../lib/kit/process/lock_kinds.ts";
+import { refuseMixedLockKinds } from "../../lib/user_command/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon lock`. */

@@ -1,5 +1,5 @@
-import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { parseDurationFlag } from "../../lib/kit/flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import { parseDurationFlag } from "../../lib/kit/command_line/flags.ts";
 
 const more = `
 Without a command it prints a line for each event; --data appends the data to the line. A command

@@ -14,10 +14,10 @@ import {
   type CommandSignal,
   isTerminationSignal,
   SignalListener,
-} from "../../lib/kit/process/child_command.ts";
+} from "../../lib/user_command/child_command.ts";
 import { getSignalExitCode } from "../../lib/kit/process/interruption.ts";
-import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
-import { openSessionFromFlags, reopenSessionFromFlags } from "../../lib/kit/connect/client_session.ts";
+import type { ClientFlags } from "../../lib/connect/client_flags.ts";
+import { openSessionFromFlags, reopenSessionFromFlags } from "../../lib/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";

@@ -1,6 +1,6 @@
 import { Command } from "@commander-js/extra-typings";
-import { withValueRules } from "../../lib/kit/flag_checks.ts";
-import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
+import { createDataDirOption, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
 
 const more = `
 Runs the read-only commands of "zoon shell" with their flags: ls, get, stat, exists, tree, find, du,

@@ -1,5 +1,5 @@
 import { isTerminal } from "../../../src/io/process/is_terminal.ts";
-import { loadMoment } from "../../lib/server_files/load_moment.ts";
+import { loadMoment } from "../../lib/server_data/look_back/load_moment.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";

@@ -1,20 +1,20 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
-import { getClientTls } from "../../lib/kit/connect/client_tls.ts";
-import { readInstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
-import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { getClientTls } from "../../lib/connect/client_tls.ts";
+import { readInstalledAddresses } from "../../lib/connect/which_server/installed_addresses.ts";
+import { readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
-import { locateOwnServer } from "../../lib/server_files/own_server.ts";
-import { isSetAside, type ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { locateOwnServer } from "../../lib/server_config/own_server.ts";
+import { isSetAside, type ServerStorage } from "../../lib/server_data/server_storage.ts";
 import {
   describeStaleData,
   isRunning,
   isUnloggedObserver,
   logsNothing,
   notRunning,
-} from "../../lib/server_files/stale_data.ts";
-import { readStatus, type ServerEvidence } from "../../lib/servers/server_evidence.ts";
-import { isServingLearner, stateOf } from "../../lib/servers/server_status.ts";
+} from "../../lib/server_data/stale_data.ts";
+import { readStatus, type ServerEvidence } from "../../lib/status/server_evidence.ts";
+import { isServingLearner, stateOf } from "../../lib/status/server_status.ts";
 import { findConfiguredStorage } from "./other_member.ts";
 
 const answerMaxMs = 5_000;

@@ -1,8 +1,8 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { credentialsVariable } from "../../lib/kit/connect/client_flags.ts";
-import { withValueRules } from "../../lib/kit/flag_checks.ts";
-import { collect } from "../../lib/kit/flags.ts";
-import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+import { credentialsVariable } from "../../lib/connect/client_flags.ts";
+import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
+import { collect } from "../../lib/kit/command_line/flags.ts";
+import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
 
 const more = `
 A backup is one file: a ZooKeeper snapshot that holds the tree at exactly one zxid, so it needs no

@@ -1,11 +1,11 @@
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
 import { type MergedCursor, mergeSnapshot } from "./merged_snapshot.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { loadData } from "../../lib/kit/files/load_data.ts";
-import { newTree } from "../../lib/kit/new_tree.ts";
-import { readDisk } from "../../lib/kit/text/reading_progress.ts";
+import { loadData } from "../../lib/server_data/load_data.ts";
+import { newTree } from "../../lib/server_data/new_tree.ts";
+import { readDisk } from "../../lib/server_data/reading_progress.ts";
 import {
   adviseOnDataLogDir,
   adviseOnEmptySnapshot,
@@ -13,10 +13,10 @@ import {
   looksLikeYoungApache34,
   requireLog,
   type ServerStorage,
-} from "../../lib/server_files/server_storage.ts";
+} from "../../lib/server_data/server_storage.ts";
 import { suggestOtherMember } from "./other_member.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { formatNearbyDataHint } from "../../lib/server_files/data_near_config.ts";
+import { formatNearbyDataHint } from "../../lib/server_data/data_near_config.ts";
 import { checkServing, type Refusal } from "./check_serving.ts";
 
 /** Maximum number of load attempts. A running server may complete a snapshot after its log has been read. */

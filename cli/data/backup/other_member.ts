@@ -3,9 +3,9 @@ import { dirname, join, resolve } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { CliError } from "../../lib/kit/errors.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { findZooCfgOfData } from "../../lib/server_files/installation.ts";
-import { findStorage, type ServerStorage } from "../../lib/server_files/server_storage.ts";
-import { isEnsemble } from "../../lib/servers/ensemble_directory.ts";
+import { findZooCfgOfData } from "../../lib/server_config/installation.ts";
+import { findStorage, type ServerStorage } from "../../lib/server_data/server_storage.ts";
+import { isEnsemble } from "../../lib/local_ensemble/ensemble_directory.ts";
 
 /**
  * @param config Of the server whose data is damaged. It has no members if only a data directory was named.

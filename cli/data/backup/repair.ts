@@ -2,18 +2,13 @@ import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { readSurvivingData } from "../../lib/server_files/read_rest.ts";
+import { readSurvivingData } from "../../lib/server_data/read_rest.ts";
 import {
   findDiscardedTxns,
   formatDiscardedTxns,
   replaceWithTree,
-} from "../../lib/server_files/replace_data.ts";
-import {
-  findStorage,
-  getDataDirectory,
-  isMember,
-  isSetAside,
-} from "../../lib/server_files/server_storage.ts";
+} from "../../lib/server_data/replace_data.ts";
+import { findStorage, getDataDirectory, isMember, isSetAside } from "../../lib/server_data/server_storage.ts";
 import { refuseIfRunning } from "./restore.ts";
 
 /**

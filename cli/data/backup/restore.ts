@@ -1,20 +1,20 @@
 import { existsSync, statSync } from "node:fs";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
-import { readExactBackup } from "../../lib/server_files/read_backup.ts";
+import { refuseDataInUse } from "../../lib/server_data/data_user.ts";
+import { readExactBackup } from "../../lib/server_data/read_backup.ts";
 import {
   type DiscardedTxns,
   findDiscardedTxns,
   formatDiscardedTxns,
   replaceWithTree,
   type Target,
-} from "../../lib/server_files/replace_data.ts";
-import { findRunningMembers } from "../../lib/server_files/running_members.ts";
-import { findStorage, getDataDirectory, type ServerStorage } from "../../lib/server_files/server_storage.ts";
+} from "../../lib/server_data/replace_data.ts";
+import { findRunningMembers } from "./running_members.ts";
+import { findStorage, getDataDirectory, type ServerStorage } from "../../lib/server_data/server_storage.ts";
 
 export interface RestoreFlags {
   readonly moveOld?: true;

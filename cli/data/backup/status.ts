@@ -5,7 +5,7 @@ import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { showTime } from "../../lib/kit/text/times.ts";
-import { examineBackup, fuzzyRemedy } from "../../lib/server_files/read_backup.ts";
+import { examineBackup, fuzzyRemedy } from "../../lib/server_data/read_backup.ts";
 
 /**
  * @returns The exit code: 0 if the backup can be restored.

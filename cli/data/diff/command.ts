@@ -1,9 +1,9 @@
 import { Command } from "@commander-js/extra-typings";
-import { authFileHelp, authHelp, jaasHelp } from "../../lib/kit/connect/client_flags.ts";
-import { collect } from "../../lib/kit/flags.ts";
-import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
-import { showDataHelp } from "../../lib/kit/plan_flags.ts";
-import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+import { authFileHelp, authHelp, jaasHelp } from "../../lib/connect/client_flags.ts";
+import { collect } from "../../lib/kit/command_line/flags.ts";
+import { createDataDirOption, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
+import { showDataHelp } from "../../lib/subtrees/plans/plan_flags.ts";
+import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
 
 const more = `
 Each side is one of these:

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+import { createDataDirOption, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
 
 const more = `
 It reads the txn logs of a server, Zoon's or Apache's, running or not. They go back to the oldest

@@ -1,19 +1,19 @@
-import { chooseData } from "../../lib/server_files/target_data.ts";
+import { chooseData } from "../../lib/server_data/look_back/target_data.ts";
 import { DiskError } from "../../../src/base/disk.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { CorruptLogError } from "../../../src/storage/errors.ts";
-import { readChanges, type ZnodeChange } from "../../lib/server_files/look_back/history.ts";
-import { findStorage, noDataError } from "../../lib/server_files/server_storage.ts";
+import { readChanges, type ZnodeChange } from "../../lib/server_data/look_back/history.ts";
+import { findStorage, noDataError } from "../../lib/server_data/server_storage.ts";
 import { formatDataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { LineOutput, writeErr } from "../../lib/kit/output.ts";
-import { readDisk } from "../../lib/kit/text/reading_progress.ts";
+import { readDisk } from "../../lib/server_data/reading_progress.ts";
 import { readTime, showTime } from "../../lib/kit/text/times.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
-import { warnOfStaleData } from "../../lib/server_files/stale_data.ts";
+import { warnOfStaleData } from "../../lib/server_data/stale_data.ts";
 
 export interface HistoryFlags {
   readonly dataDir?: string;

@@ -1,7 +1,7 @@
 import { Command } from "@commander-js/extra-typings";
-import { withValueRules } from "../../lib/kit/flag_checks.ts";
-import { createWholeNumberParser } from "../../lib/kit/flags.ts";
-import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
+import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
+import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
 
 const more = `
 HOSTS are client ports of running servers, Zoon's or Apache's. The copy in DIRECTORY has all znodes

@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { z } from "zod";
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { dataDirsOf } from "../../lib/kit/files/load_data.ts";
+import { dataDirsOf } from "../../lib/server_data/load_data.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
-import { collectConfigSources } from "../../lib/server_files/config_sources.ts";
-import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { collectConfigSources } from "../../lib/server_config/config_sources.ts";
+import type { ServerStorage } from "../../lib/server_data/server_storage.ts";
 
 const sourceSchema = z.object({
   /** Version of this file's format. */

@@ -3,25 +3,25 @@ import { setTimeout } from "node:timers/promises";
 import type { StatusView } from "../../../src/admin/status_view.ts";
 import { formatServer } from "../../../src/client/connection_string.ts";
 import { openStderrLog } from "../../../src/io/stderr_log.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { type RunningServer, serve } from "../../../src/io/serve.ts";
 import type { Membership } from "../../../src/quorum/membership.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { loadData } from "../../lib/kit/files/load_data.ts";
+import { loadData } from "../../lib/server_data/load_data.ts";
 import { isTerminal } from "../../../src/io/process/is_terminal.ts";
 import { hasOutputFailed, writeOut } from "../../lib/kit/output.ts";
-import { progressLine } from "../../lib/kit/text/reading_progress.ts";
-import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { progressLine } from "../../lib/server_data/reading_progress.ts";
+import { readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
 import { supportsCursorMovement } from "../../lib/kit/text/style.ts";
-import { explainStartError } from "../../lib/servers/start_failure.ts";
+import { explainStartError } from "../../lib/server_start/start_failure.ts";
 import { makeMirrorStorage, readSource, writeSource } from "./copy_directory.ts";
 import { buildMirrorConfig } from "./mirror_config.ts";
 import { buildMirrorReport, formatReportLine, type MirrorReport } from "./report.ts";
 import { askSource, fetchMembers, requireSameEnsemble } from "./source.ts";
-import { checkOpenFileLimit } from "../../lib/servers/open_files.ts";
+import { checkOpenFileLimit } from "../../lib/server_start/open_files.ts";
 
 /** Values of the flags of `zoon mirror`. */
 export interface MirrorFlags {

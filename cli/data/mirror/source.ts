@@ -10,7 +10,7 @@ import {
 import { isWildcard, type Membership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { openSession } from "../../lib/kit/connect/session.ts";
+import { openSession } from "../../lib/connect/session.ts";
 import { failure } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { collectEvidence, isSameEnsemble } from "./same_ensemble.ts";

@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { createWholeNumberParser } from "../../lib/kit/flags.ts";
+import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
 
 const more = `
 Replaces ZooKeeper's zkCleanup.sh. The server may be running. Only snapshots and txn logs are

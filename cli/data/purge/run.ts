@@ -1,5 +1,5 @@
 import { DiskError } from "../../../src/base/disk.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { joinPath } from "../../../src/storage/file_names.ts";
 import { findPurgeableFiles, type PurgeRules, removeOldFiles } from "../../../src/storage/snapshots/purge.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
@@ -11,7 +11,7 @@ import {
   loadZooCfg,
   readZooCfgValues,
   resolveConfigPath,
-} from "../../lib/server_files/installation.ts";
+} from "../../lib/server_config/installation.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 export interface PurgeFlags {

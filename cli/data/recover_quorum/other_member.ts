@@ -1,9 +1,9 @@
 import { isAnyAddress } from "../../../src/config/client_address.ts";
 import type { ClientAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
-import { findConnectionProblem } from "../../lib/kit/connect/connection_problem.ts";
-import { readStatus } from "../../lib/servers/server_evidence.ts";
-import { findServerProblem } from "../../lib/servers/server_status.ts";
+import { findConnectionProblem } from "../../lib/connect/connection_problem.ts";
+import { readStatus } from "../../lib/status/server_evidence.ts";
+import { findServerProblem } from "../../lib/status/server_status.ts";
 
 const timeoutMs = 2_000;
 

@@ -1,6 +1,6 @@
 import { chooseBestData } from "../../../src/consensus/data_order.ts";
 import { lacksCommitted } from "../../../src/consensus/history.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import {
   type EnsembleMember,
   findMember,
@@ -11,11 +11,11 @@ import {
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { hasMismatch, seeMismatchSteps } from "../../lib/kit/files/digest_mismatch.ts";
+import { hasMismatch, seeMismatchSteps } from "../../lib/server_data/digest_mismatch.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
-import { replaceWithTree } from "../../lib/server_files/replace_data.ts";
-import { findStorage, getDataDirectory, type ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { refuseDataInUse } from "../../lib/server_data/data_user.ts";
+import { replaceWithTree } from "../../lib/server_data/replace_data.ts";
+import { findStorage, getDataDirectory, type ServerStorage } from "../../lib/server_data/server_storage.ts";
 import { makeOnlyMember } from "./list_only.ts";
 import { type OtherMember, probeMember } from "./other_member.ts";
 import { readSource, type Source } from "./sources.ts";

@@ -3,8 +3,8 @@ import { MembershipTextError, parseMembershipText } from "../../../src/quorum/me
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import type { Survivor } from "../../../src/storage/recovery/survivor.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { readSurvivingData } from "../../lib/server_files/read_rest.ts";
-import { findStorage, requireLog, type ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { readSurvivingData } from "../../lib/server_data/read_rest.ts";
+import { findStorage, requireLog, type ServerStorage } from "../../lib/server_data/server_storage.ts";
 
 /** A server whose data can be read here. */
 export interface Source {

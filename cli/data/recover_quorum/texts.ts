@@ -1,15 +1,15 @@
 import { findLostTxns } from "../../../src/consensus/history.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
-import { hasMismatch } from "../../lib/kit/files/digest_mismatch.ts";
+import { hasMismatch } from "../../lib/server_data/digest_mismatch.ts";
 import { getProgramName } from "../../lib/kit/self.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { formatTableLines } from "../../lib/kit/text/table.ts";
 import { showTime } from "../../lib/kit/text/times.ts";
-import { formatDiscardedTxns, formatZxidRange } from "../../lib/server_files/replace_data.ts";
+import { formatDiscardedTxns, formatZxidRange } from "../../lib/server_data/replace_data.ts";
 import type { OtherMember } from "./other_member.ts";
 import type { Source } from "./sources.ts";
-import { getDataDirectory } from "../../lib/server_files/server_storage.ts";
+import { getDataDirectory } from "../../lib/server_data/server_storage.ts";
 
 const columns = [
   { title: "server" },

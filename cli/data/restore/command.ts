@@ -1,5 +1,5 @@
-import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { planHelp, showDataHelp } from "../../lib/kit/plan_flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import { planHelp, showDataHelp } from "../../lib/subtrees/plans/plan_flags.ts";
 
 const more = `
 It compares the backup with the ensemble and sends the difference as ordinary writes: they are

@@ -1,6 +1,6 @@
 import { Command } from "@commander-js/extra-typings";
-import { withValueRules } from "../../lib/kit/flag_checks.ts";
-import { createWholeNumberParser } from "../../lib/kit/flags.ts";
+import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
+import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
 
 const more = `
 Replaces ZooKeeper's zkSnapShotToolkit.sh and zkSnapshotRecursiveSummaryToolkit.sh, with the same

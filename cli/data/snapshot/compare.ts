@@ -1,10 +1,10 @@
 import { basename } from "node:path";
-import { streamStdin } from "../../../src/io/read_input.ts";
+import { streamStdin } from "../../../src/io/disk/read_input.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
-import { readBackup } from "../../lib/server_files/read_backup.ts";
+import { readBackup } from "../../lib/server_data/read_backup.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
-import { newTree } from "../../lib/kit/new_tree.ts";
+import { newTree } from "../../lib/server_data/new_tree.ts";
 import { LineOutput } from "../../lib/kit/output.ts";
 import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { showText } from "../../lib/kit/text/show.ts";

@@ -9,9 +9,9 @@ import { loadSnapshot } from "../../../src/storage/snapshots/snapshot_reader.ts"
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { newTree } from "../../lib/kit/new_tree.ts";
+import { newTree } from "../../lib/server_data/new_tree.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { readDisk } from "../../lib/kit/text/reading_progress.ts";
+import { readDisk } from "../../lib/server_data/reading_progress.ts";
 import { formatLikeJavaDate } from "../../lib/kit/text/java_date.ts";
 import { showText, toBase64 } from "../../lib/kit/text/show.ts";
 

@@ -1,7 +1,7 @@
 import { basename, dirname, join, resolve } from "node:path";
 import { DiskError, type DiskFile } from "../../../src/base/disk.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { JuteError, JuteReader } from "../../../src/jute/reader.ts";
 import { decodeTxnBody, decodeTxnHeader, UnknownTxnError } from "../../../src/protocol/txn.ts";
 import { CorruptLogError } from "../../../src/storage/errors.ts";
@@ -11,7 +11,7 @@ import { LogFileReader } from "../../../src/storage/log/log_file_reader.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { adviseOnDamage, findStorage } from "../../lib/server_files/server_storage.ts";
+import { adviseOnDamage, findStorage } from "../../lib/server_data/server_storage.ts";
 import { readZxid } from "../../lib/kit/text/times.ts";
 import { formatTxnLine } from "./txn_text.ts";
 import { runCallBlocking } from "../../../src/base/file_calls.ts";

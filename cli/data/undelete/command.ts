@@ -1,6 +1,6 @@
-import { createClientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
-import { createDataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
-import { planHelp, showDataHelp } from "../../lib/kit/plan_flags.ts";
+import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import { createDataDirOption, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
+import { planHelp, showDataHelp } from "../../lib/subtrees/plans/plan_flags.ts";
 
 const more = `
 It finds the last deletion of the znode in the txn logs, loads the state before it, and writes the

@@ -1,5 +1,5 @@
-import type { Finding } from "../servers/finding.ts";
-import type { ServerEvidence } from "../servers/server_evidence.ts";
+import type { Finding } from "../status/finding.ts";
+import type { ServerEvidence } from "../status/server_evidence.ts";
 
 /** With fewer clients per server than this, an imbalance is due to chance, and harmless. */
 const clientsPerServerMin = 10;

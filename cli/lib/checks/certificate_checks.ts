@@ -9,7 +9,7 @@ import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { PeerIdentities } from "../../../src/io/tls/peer_identities.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { findMember } from "../../../src/quorum/membership.ts";
-import type { Finding } from "../servers/finding.ts";
+import type { Finding } from "../status/finding.ts";
 import { type PortSettings, type Refusal, tryAsClient, tryAsPeer } from "./refused_certificates.ts";
 
 export interface CertificateFinding extends Finding {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { computeMemoryShares } from "../../../src/base/memory_budget.ts";
 import { type AsyncDisk, catchDiskError, DiskError, isDiskDamage } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
@@ -11,13 +11,13 @@ import { describeMisplacedData, hasTxns } from "../../../src/storage/recovery/ne
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { type Subtree, SubtreeSearch } from "../../../src/tree/subtree_search.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
-import { dataDirsOf, loadData, type LoadOptions } from "../kit/files/load_data.ts";
+import { dataDirsOf, loadData, type LoadOptions } from "../server_data/load_data.ts";
 import { formatBytes } from "../kit/text/quantities.ts";
-import { readDisk } from "../kit/text/reading_progress.ts";
-import { isLockedHere } from "../server_files/data_user.ts";
-import { adviseOnDamage } from "../server_files/server_storage.ts";
-import type { AddFinding } from "../servers/finding.ts";
-import { collectLimitFindings } from "../servers/limit_findings.ts";
+import { readDisk } from "../server_data/reading_progress.ts";
+import { isLockedHere } from "../server_data/data_user.ts";
+import { adviseOnDamage } from "../server_data/server_storage.ts";
+import type { AddFinding } from "../status/finding.ts";
+import { collectLimitFindings } from "../status/limit_findings.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
 
 /**

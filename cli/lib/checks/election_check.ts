@@ -1,6 +1,6 @@
 import { formatDuration } from "../kit/text/quantities.ts";
-import type { Finding } from "../servers/finding.ts";
-import type { ServerEvidence } from "../servers/server_evidence.ts";
+import type { Finding } from "../status/finding.ts";
+import type { ServerEvidence } from "../status/server_evidence.ts";
 
 /** The time window in which `zk_recent_elections` counts elections. */
 const recentMs = 5 * 60_000;

@@ -6,21 +6,21 @@ import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { formatLogFields } from "../../../src/io/stderr_log.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
-import { collectConfigSources } from "../server_files/config_sources.ts";
+import { collectConfigSources } from "../server_config/config_sources.ts";
 import { checkData } from "./data_checks.ts";
 import { checkCertificates } from "./certificate_checks.ts";
 import { formatBytes } from "../kit/text/quantities.ts";
-import type { AddFinding, Finding } from "../servers/finding.ts";
+import type { AddFinding, Finding } from "../status/finding.ts";
 import { checkDiskSpeed, checkLock, checkMemory } from "./machine_checks.ts";
-import { findExistingAncestor, findVolatileDirectories } from "../server_files/emptied_directory.ts";
+import { findExistingAncestor, findVolatileDirectories } from "../kit/files/emptied_directory.ts";
 import { checkPorts, checkSharedPorts } from "./port_checks.ts";
 import { checkStart } from "./start_checks.ts";
 import { checkUser } from "./user_checks.ts";
 import { checkNetwork } from "./network_checks.ts";
 import { checkListedPorts } from "./open_port_checks.ts";
 import { checkMembers } from "./member_checks.ts";
-import { findDataNearConfig } from "../server_files/data_near_config.ts";
-import { findRunningServerPid } from "../server_files/data_user.ts";
+import { findDataNearConfig } from "../server_data/data_near_config.ts";
+import { findRunningServerPid } from "../server_data/data_user.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
 
 /** Number and size of the files of one kind in a data directory. */

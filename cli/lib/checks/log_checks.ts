@@ -4,7 +4,7 @@ import { getSicknessRemedy, sicknessCauses } from "../../../src/admin/sickness_t
 import { sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
 import { detectForeignProtocol } from "../../../src/serving/foreign_protocol.ts";
 import { wrongUsage } from "../kit/errors.ts";
-import type { Finding } from "../servers/finding.ts";
+import type { Finding } from "../status/finding.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";
 import { nounFor } from "../kit/text/quantities.ts";
 

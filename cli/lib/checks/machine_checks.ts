@@ -3,14 +3,14 @@ import { performance } from "node:perf_hooks";
 import { join } from "node:path";
 import { DiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
-import { loadLibcFunction } from "../../../src/io/libc.ts";
+import { loadLibcFunction } from "../../../src/io/process/libc.ts";
 import { lockName, missingLocks, missingLockWarning, systemLine } from "../../../src/storage/data_lock.ts";
 import { formatBytes } from "../kit/text/quantities.ts";
-import type { AddFinding } from "../servers/finding.ts";
+import type { AddFinding } from "../status/finding.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
-import { findExistingAncestor } from "../server_files/emptied_directory.ts";
+import { findExistingAncestor } from "../kit/files/emptied_directory.ts";
 
 const fsyncsMeasured = 40;
 const fsyncsMeasuredMs = 1000;

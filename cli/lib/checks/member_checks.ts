@@ -8,8 +8,8 @@ import {
   votersOf,
   weightOf,
 } from "../../../src/quorum/membership.ts";
-import type { Finding } from "../servers/finding.ts";
-import type { ServerEvidence } from "../servers/server_evidence.ts";
+import type { Finding } from "../status/finding.ts";
+import type { ServerEvidence } from "../status/server_evidence.ts";
 
 const thirdServerAdvice = "add a third server";
 

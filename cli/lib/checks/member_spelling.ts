@@ -10,7 +10,7 @@ import {
   isWildcard,
   normalizeHost,
 } from "../../../src/quorum/membership.ts";
-import type { ServerEvidence } from "../servers/server_evidence.ts";
+import type { ServerEvidence } from "../status/server_evidence.ts";
 
 /**
  * @returns The same replies, where each server's own `server.N` line is the line that the other servers have

@@ -5,8 +5,8 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { chooseListenAddress, isOwnAddress, sortAddresses } from "../../../src/io/network/address.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import { type EnsembleAddress, type EnsembleMember, isWildcard } from "../../../src/quorum/membership.ts";
-import { findConnectionProblem } from "../kit/connect/connection_problem.ts";
-import type { AddFinding } from "../servers/finding.ts";
+import { findConnectionProblem } from "../connect/connection_problem.ts";
+import type { AddFinding } from "../status/finding.ts";
 import { describeBlockedMemberPort } from "./quorum_port_check.ts";
 import { explainTimeout } from "../kit/text/timeouts.ts";
 

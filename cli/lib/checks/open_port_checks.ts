@@ -7,10 +7,10 @@ import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
-import { getClientTls } from "../kit/connect/client_tls.ts";
-import { sendFourLetterWord } from "../kit/connect/four_letter_word.ts";
-import { deduplicatePorts, findPorts, listMemberPorts } from "../servers/ensemble_ports.ts";
-import type { Finding } from "../servers/finding.ts";
+import { getClientTls } from "../connect/client_tls.ts";
+import { sendFourLetterWord } from "../connect/four_letter_word.ts";
+import { deduplicatePorts, findPorts, listMemberPorts } from "../status/ensemble_ports.ts";
+import type { Finding } from "../status/finding.ts";
 import {
   adviseOnOpenPort,
   describeOpenPort,
@@ -18,8 +18,8 @@ import {
   type ServerPort,
   type TriedPort,
   tryPorts,
-} from "../servers/port_probes.ts";
-import type { ServerEvidence } from "../servers/server_evidence.ts";
+} from "../status/port_probes.ts";
+import type { ServerEvidence } from "../status/server_evidence.ts";
 
 /** Probes the ports of all members of the ensemble that the running servers belong to. */
 export async function checkOpenPorts(

@@ -7,8 +7,8 @@ import { chooseBindAddress } from "../../../src/io/network/bun_network.ts";
 import { useIpVersions } from "../../../src/io/network/system_names.ts";
 import type { ClientAddress } from "../../../src/quorum/membership.ts";
 import { describePortOwner, findPortOwner } from "../kit/process/port_owner.ts";
-import type { AddFinding } from "../servers/finding.ts";
-import { adviseOnTakenId } from "../servers/start_failure.ts";
+import type { AddFinding } from "../status/finding.ts";
+import { adviseOnTakenId } from "../server_start/start_failure.ts";
 
 /** Matches the keys of HTTP ports. These may share a port, and a server starts even if they fail to open. */
 const ofHttp = /^(?:admin|metricsProvider)\./;

@@ -6,9 +6,9 @@ import { formatHostAndPort } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { type EnsembleAddress, isWildcard, votersOf } from "../../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../../src/quorum/membership_text.ts";
-import { findConnectionProblem, nothingListensThere } from "../kit/connect/connection_problem.ts";
-import type { Finding } from "../servers/finding.ts";
-import type { ServerEvidence } from "../servers/server_evidence.ts";
+import { findConnectionProblem, nothingListensThere } from "../connect/connection_problem.ts";
+import type { Finding } from "../status/finding.ts";
+import type { ServerEvidence } from "../status/server_evidence.ts";
 
 /** Probe timeout. It allows for one TCP retransmission of a lost SYN, which happens after 1 s. */
 const probeMaxMs = 1_500;

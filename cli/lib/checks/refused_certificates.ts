@@ -17,7 +17,7 @@ import {
 } from "../../../src/io/tls/signers.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { hasAuthorityKeyId } from "../../../src/tls/certificate.ts";
-import type { Finding } from "../servers/finding.ts";
+import type { Finding } from "../status/finding.ts";
 import { connectToSelf, type HandshakeSides } from "./self_handshake.ts";
 
 export type PortSettings = TlsSettings & { readonly dialStores?: DialStores };

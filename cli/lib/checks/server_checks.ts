@@ -1,8 +1,8 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
-import { findDigestMismatches } from "../servers/digest_findings.ts";
-import type { Finding } from "../servers/finding.ts";
-import type { ServerEvidence } from "../servers/server_evidence.ts";
-import { findFollowerFaults, findNearLimits, findServerFaults } from "../servers/server_findings.ts";
+import { findDigestMismatches } from "../status/digest_findings.ts";
+import type { Finding } from "../status/finding.ts";
+import type { ServerEvidence } from "../status/server_evidence.ts";
+import { findFollowerFaults, findNearLimits, findServerFaults } from "../status/server_findings.ts";
 import { checkBalance } from "./balance_check.ts";
 import { checkElections } from "./election_check.ts";
 import { checkRunningMembers, normalizeVotes } from "./member_checks.ts";

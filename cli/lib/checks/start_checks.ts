@@ -2,13 +2,13 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { sameDirectoryAdvice } from "../../../src/storage/data_dirs.ts";
 import { type FileKind, listByZxid } from "../../../src/storage/file_names.ts";
-import { dataDirsOf } from "../kit/files/load_data.ts";
-import { findExistingAncestor } from "../server_files/emptied_directory.ts";
-import type { AddFinding } from "../servers/finding.ts";
-import { findOpenFileLimitProblem } from "../servers/open_files.ts";
+import { dataDirsOf } from "../server_data/load_data.ts";
+import { findExistingAncestor } from "../kit/files/emptied_directory.ts";
+import type { AddFinding } from "../status/finding.ts";
+import { findOpenFileLimitProblem } from "../server_start/open_files.ts";
 import { isWritable } from "./user_checks.ts";
 
 /** Reports directories and limits that would stop a start by this user, from this shell. */

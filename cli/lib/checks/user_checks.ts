@@ -1,10 +1,10 @@
 import { closeSync, existsSync, openSync, realpathSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { installedConfig } from "../kit/files/installed_config.ts";
+import { installedConfig } from "../connect/which_server/installed_config.ts";
 import { findUser, type SystemUser } from "../kit/process/system_users.ts";
-import { findExistingAncestor } from "../server_files/emptied_directory.ts";
-import type { AddFinding } from "../servers/finding.ts";
+import { findExistingAncestor } from "../kit/files/emptied_directory.ts";
+import type { AddFinding } from "../status/finding.ts";
 
 /** The user of the installed service, in our package and in Debian's. */
 const serviceUser = "zookeeper";

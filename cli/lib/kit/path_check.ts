@@ -1,6 +1,6 @@
 import { wrongUsage } from "./errors.ts";
 import { showText } from "./text/show.ts";
-import { describeCarriageReturn } from "./value_warnings.ts";
+import { describeCarriageReturn } from "./command_line/value_warnings.ts";
 
 /**
  * Checks a path before anything is sent.

@@ -1,5 +1,5 @@
 import { zookeeperVersion, zoonVersion } from "../../../src/admin/version.ts";
-import { buildCommit, buildDate } from "../../../src/io/process_info.ts";
+import { buildCommit, buildDate } from "../../../src/io/process/process_info.ts";
 
 /** @returns What `zoon --version` prints. */
 export function formatVersion(): string {

@@ -1,9 +1,9 @@
 import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
-import { type Deletion, findLastDeletion } from "../server_files/look_back/deletion.ts";
-import type { PastFiles } from "../server_files/look_back/past.ts";
+import { type Deletion, findLastDeletion } from "../server_data/look_back/deletion.ts";
+import type { PastFiles } from "../server_data/look_back/past.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { explainStorageErrors, loadZxid } from "../server_files/load_moment.ts";
+import { explainStorageErrors, loadZxid } from "../server_data/look_back/load_moment.ts";
 import { CliError, failure } from "../kit/errors.ts";
 import { showText } from "../kit/text/show.ts";
 import { readZnodeContent } from "./tree_znodes.ts";

@@ -24,8 +24,8 @@ import { join } from "node:path";
 import { CliError, failure, wrongUsage } from "../kit/errors.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";
 import { showText } from "../kit/text/show.ts";
-import { type Fact, hashPlanSteps } from "./plan_id.ts";
-import { formatShortList } from "./plan_text.ts";
+import { type Fact, hashPlanSteps } from "./plans/plan_id.ts";
+import { formatShortList } from "./plans/plan_text.ts";
 import { countChildren, joinSubtreePath, type ZnodeContent } from "./subtree.ts";
 import { dataFile, type FileOptions, filesPerTurn, pausePeriodically } from "./subtree_directory.ts";
 

@@ -13,7 +13,7 @@
  */
 import { type Dirent, readdirSync, realpathSync, type Stats, statSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
-import { readWholeFile } from "../../../src/io/read_input.ts";
+import { readWholeFile } from "../../../src/io/disk/read_input.ts";
 import { findPathProblem } from "../../../src/protocol/path.ts";
 import { CliError, interrupted, wrongUsage } from "../kit/errors.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";

@@ -24,7 +24,7 @@ import * as z from "zod/mini";
 import { openAcl } from "../../../mod.ts";
 import { decodeLeniently, decodeText, EncodingError, LineError } from "../../../src/base/text.ts";
 import { findClosestWord } from "../../../src/base/nearest.ts";
-import { inputBytesMax } from "../../../src/io/read_input.ts";
+import { inputBytesMax } from "../../../src/io/disk/read_input.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { findPathProblem } from "../../../src/protocol/path.ts";
 import { formatPerms, isOpenAcl, parseAclEntry } from "../kit/text/acl_text.ts";

@@ -1,6 +1,6 @@
 import { Command } from "@commander-js/extra-typings";
-import { createMillisecondsParser } from "../../lib/kit/flags.ts";
-import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+import { createMillisecondsParser } from "../../lib/kit/command_line/flags.ts";
+import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
 
 const more = `
 Given a zoo.cfg, it checks that file, loads the data as a server would at its next start, and checks

@@ -1,20 +1,20 @@
-import { chooseDefaultServers } from "../../lib/server_files/installed_server.ts";
+import { chooseDefaultServers } from "../../lib/server_config/installed_server.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { askOrExplain } from "../../lib/kit/connect/diagnosis.ts";
-import { sendFourLetterWord } from "../../lib/kit/connect/four_letter_word.ts";
-import type { InstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
-import { expandServerNames, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { askOrExplain } from "../../lib/connect/diagnosis.ts";
+import { sendFourLetterWord } from "../../lib/connect/four_letter_word.ts";
+import type { InstalledAddresses } from "../../lib/connect/which_server/installed_addresses.ts";
+import { expandServerNames, readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { checkFiles } from "../../lib/checks/file_checks.ts";
-import type { Finding } from "../../lib/servers/finding.ts";
+import type { Finding } from "../../lib/status/finding.ts";
 import { checkLog } from "../../lib/checks/log_checks.ts";
 import { findStandaloneServers } from "../../lib/checks/member_checks.ts";
 import { checkOpenPorts } from "../../lib/checks/open_port_checks.ts";
 import { checkQuorumPorts } from "../../lib/checks/quorum_port_check.ts";
 import { checkServers } from "../../lib/checks/server_checks.ts";
-import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
-import { watchMismatchCounts } from "../../lib/servers/mismatch_count.ts";
-import { examineServer } from "../../lib/servers/server_evidence.ts";
+import { addLocalRemedy } from "../../lib/status/local_remedy.ts";
+import { watchMismatchCounts } from "../../lib/status/mismatch_count.ts";
+import { examineServer } from "../../lib/status/server_evidence.ts";
 
 /** Values of the flags of `zoon doctor`. */
 export interface DoctorFlags {

@@ -1,17 +1,17 @@
 import type { PeerCertificate } from "node:tls";
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
 import { srvScheme } from "../../../src/client/connection_string.ts";
-import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { lookUpSrv, readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
-import { readStatus } from "../../lib/servers/server_evidence.ts";
-import { explainSickness, findServerProblem, stateOf } from "../../lib/servers/server_status.ts";
-import { findNamedServers } from "../../lib/kit/connect/target.ts";
+import { addLocalRemedy } from "../../lib/status/local_remedy.ts";
+import { readStatus } from "../../lib/status/server_evidence.ts";
+import { explainSickness, findServerProblem, stateOf } from "../../lib/status/server_status.ts";
+import { findNamedServers } from "../../lib/connect/which_server/target.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { findInstalledZooCfg } from "../../lib/kit/files/installed_config.ts";
-import { locateByZooCfg } from "../../lib/server_files/installed_server.ts";
-import { locateOwnServer, type OwnServer } from "../../lib/server_files/own_server.ts";
+import { findInstalledZooCfg } from "../../lib/connect/which_server/installed_config.ts";
+import { locateByZooCfg } from "../../lib/server_config/installed_server.ts";
+import { locateOwnServer, type OwnServer } from "../../lib/server_config/own_server.ts";
 
 const certificateRemedy = "--ready needs an answer, and so a client certificate that this server accepts. " +
   "Name one in zoo.cfg by ssl.client.keyStore.location";

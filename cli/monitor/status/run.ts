@@ -1,14 +1,14 @@
-import { findNamedServers } from "../../lib/kit/connect/target.ts";
+import { findNamedServers } from "../../lib/connect/which_server/target.ts";
 import type { ExitCode } from "../../lib/kit/errors.ts";
-import { adviseOnStartingServer } from "../../lib/kit/files/installed_config.ts";
+import { adviseOnStartingServer } from "../../lib/connect/which_server/installed_config.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import {
   chooseDefaultServers,
   locateByZooCfg,
   locateInstalledServers,
-} from "../../lib/server_files/installed_server.ts";
-import { printAnswer } from "../../lib/servers/servers_answer.ts";
-import { askStatus } from "../../lib/servers/status_answer.ts";
+} from "../../lib/server_config/installed_server.ts";
+import { printAnswer } from "../../lib/kit/servers_answer.ts";
+import { askStatus } from "../../lib/status/status_answer.ts";
 
 export interface StatusFlags {
   readonly zooCfg?: string;

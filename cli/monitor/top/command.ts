@@ -1,6 +1,10 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { createMillisecondsParser, createWholeNumberParser, parseDurationFlag } from "../../lib/kit/flags.ts";
-import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+import {
+  createMillisecondsParser,
+  createWholeNumberParser,
+  parseDurationFlag,
+} from "../../lib/kit/command_line/flags.ts";
+import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
 
 const more = `
 It sends the four-letter words srvr, mntr, cons and dirs to each server, Zoon's or Apache's. Without

@@ -1,7 +1,7 @@
 import type { SicknessStatus } from "../../../src/admin/status_view.ts";
-import { explainWaiting, type ServerEvidence } from "../../lib/servers/server_evidence.ts";
-import { computePerSecond, computeServerRates, countLagTxns } from "../../lib/servers/server_rates.ts";
-import { formatWaitReason } from "../../lib/servers/waiting.ts";
+import { explainWaiting, type ServerEvidence } from "../../lib/status/server_evidence.ts";
+import { computePerSecond, computeServerRates, countLagTxns } from "../../lib/status/server_rates.ts";
+import { formatWaitReason } from "../../lib/status/waiting.ts";
 
 /**
  * Load of one server between two measurements. Undefined: not reported, or there is no earlier measurement.

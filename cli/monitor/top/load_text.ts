@@ -3,7 +3,7 @@ import type { Paint } from "../../lib/kit/text/style.ts";
 import { type Column, formatTableLines, truncateToWidth } from "../../lib/kit/text/table.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { wrapText } from "../../lib/kit/text/wrap_text.ts";
-import { explainSickness } from "../../lib/servers/server_status.ts";
+import { explainSickness } from "../../lib/status/server_status.ts";
 import type { EnsembleLoad, ServerLoad } from "./load.ts";
 
 const serverColumns: readonly Column[] = [

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isTerminal } from "../../../src/io/process/is_terminal.ts";
-import { type EvidenceWord, examineServer } from "../../lib/servers/server_evidence.ts";
-import { addLocalRemedy } from "../../lib/servers/local_remedy.ts";
+import { type EvidenceWord, examineServer } from "../../lib/status/server_evidence.ts";
+import { addLocalRemedy } from "../../lib/status/local_remedy.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
-import { chooseDefaultServers } from "../../lib/server_files/installed_server.ts";
+import { chooseDefaultServers } from "../../lib/server_config/installed_server.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { expandServerNames, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { expandServerNames, readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { onStopRequest } from "../../lib/kit/process/stop_signals.ts";
 import { chooseStyler, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { computeEnsembleLoad, type EnsembleLoad, type Measurement } from "./load.ts";

@@ -1,13 +1,13 @@
 import type { ConfigNotice } from "../../../src/config/config_input.ts";
 import { ignoredJavaSecurity, noCanonicalNames } from "../../../src/config/java_security.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { createKerberosAcceptor } from "../../../src/io/gssapi.ts";
-import { otherDefaultRealm, prepareKerberos } from "../../../src/io/kerberos_setup.ts";
+import { createKerberosAcceptor } from "../../../src/io/kerberos/gssapi.ts";
+import { otherDefaultRealm, prepareKerberos } from "../../../src/io/kerberos/kerberos_setup.ts";
 import { GssError } from "../../../src/protocol/sasl/gssapi.ts";
 import { findPrincipalHost } from "../../../src/replication/peer_logins.ts";
 import { createCollector } from "../../lib/checks/file_checks.ts";
-import { findCanonicalName } from "../../lib/kit/connect/canonical_name.ts";
-import type { AddFinding, Finding } from "../../lib/servers/finding.ts";
+import { findCanonicalName } from "../../lib/connect/canonical_name.ts";
+import type { AddFinding, Finding } from "../../lib/status/finding.ts";
 import { isReadDenied } from "./tls_files.ts";
 
 /** How long to wait for the full name of a host, in ms. */

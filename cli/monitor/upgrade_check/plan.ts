@@ -1,12 +1,12 @@
 import { zookeeperVersion, zoonVersion } from "../../../src/admin/version.ts";
 import { snapshotOnlyFlag } from "../../../src/consensus/learner_protocol.ts";
-import { buildDate } from "../../../src/io/process_info.ts";
-import { findDigestMismatches } from "../../lib/servers/digest_findings.ts";
-import type { Finding } from "../../lib/servers/finding.ts";
+import { buildDate } from "../../../src/io/process/process_info.ts";
+import { findDigestMismatches } from "../../lib/status/digest_findings.ts";
+import type { Finding } from "../../lib/status/finding.ts";
 import { checkNeededVoters, checkRunningMembers } from "../../lib/checks/member_checks.ts";
 import { checkHealth } from "../../lib/checks/server_checks.ts";
-import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
-import type { ServerReport } from "../../lib/servers/server_report.ts";
+import type { ServerEvidence } from "../../lib/status/server_evidence.ts";
+import type { ServerReport } from "../../lib/status/server_report.ts";
 import { isBefore, listChangesFromApache, tested } from "./apache_releases.ts";
 import { describeNewTreeLimit } from "./tree_fit.ts";
 

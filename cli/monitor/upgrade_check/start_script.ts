@@ -10,7 +10,7 @@ import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { isJavaOnly, withoutPrefix } from "../../../src/config/keys.ts";
 import { ConfigError, type ConfigSources, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
-import type { Finding } from "../../lib/servers/finding.ts";
+import type { Finding } from "../../lib/status/finding.ts";
 
 /**
  * @param sources The configuration that a Zoon server would have. It must be valid.

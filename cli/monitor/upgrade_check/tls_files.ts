@@ -1,7 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { checkCertificates } from "../../lib/checks/certificate_checks.ts";
-import type { Finding } from "../../lib/servers/finding.ts";
+import type { Finding } from "../../lib/status/finding.ts";
 
 /**
  * @returns The errors that `doctor` finds in the TLS files, its warnings of failed handshakes with clients,

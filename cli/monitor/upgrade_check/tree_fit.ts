@@ -2,8 +2,8 @@
 import { computeMemoryShares } from "../../../src/base/memory_budget.ts";
 import { znodeOverheadBytes } from "../../../src/tree/tree_bytes.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
-import type { Finding } from "../../lib/servers/finding.ts";
-import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
+import type { Finding } from "../../lib/status/finding.ts";
+import type { ServerEvidence } from "../../lib/status/server_evidence.ts";
 
 const mebibyte = 2 ** 20;
 const stepMib = 256;

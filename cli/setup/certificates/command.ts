@@ -1,5 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
-import { collect, createWholeNumberParser } from "../../lib/kit/flags.ts";
+import { collect, createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
 
 const more = `
 Creates a certificate authority in DIR (ca.pem, ca.key), and for each host and client a file with

@@ -6,13 +6,13 @@ import { getProgramName } from "../../lib/kit/self.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { chooseStyler, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { formatTableLines } from "../../lib/kit/text/table.ts";
-import type { Owner } from "../../lib/server_files/authority.ts";
+import type { Owner } from "../../lib/certificates/authority.ts";
 import {
   type CertificateFile,
   CertificateFiles,
   checkNames,
   shortenIpv6Address,
-} from "../../lib/server_files/certificate_files.ts";
+} from "../../lib/certificates/certificate_files.ts";
 
 export interface CertificateFlags {
   readonly client?: readonly string[];

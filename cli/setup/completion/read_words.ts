@@ -1,6 +1,6 @@
 /** Uses the command definitions to find what may come next on a command line. */
 import type { CommandUnknownOpts, Option } from "@commander-js/extra-typings";
-import { type Expected, type Offer, offerWords } from "../../lib/kit/expected_word.ts";
+import { type Expected, type Offer, offerWords } from "../../lib/kit/command_line/expected_word.ts";
 
 /** Finds what may be completed next in a command of `zoon shell`. */
 export type ExpectInShell = (before: readonly string[], isFlag: boolean) => Promise<Expected>;

@@ -1,5 +1,5 @@
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
-import { offerWords } from "../../lib/kit/expected_word.ts";
+import { offerWords } from "../../lib/kit/command_line/expected_word.ts";
 import { readBashLine } from "./bash_line.ts";
 import { type ExpectInShell, readWords } from "./read_words.ts";
 

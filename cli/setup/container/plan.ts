@@ -3,17 +3,17 @@ import { dirname, join, resolve } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
-import { readWholeFile } from "../../../src/io/read_input.ts";
+import { readWholeFile } from "../../../src/io/disk/read_input.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
 import {
   readDataDirSetting,
   readEnvFileVariable,
   readZooCfgValues,
-} from "../../lib/server_files/installation.ts";
+} from "../../lib/server_config/installation.ts";
 import {
   chooseConfig,
   chooseDataDirs,

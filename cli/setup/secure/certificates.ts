@@ -11,11 +11,11 @@ import { formatIssuer } from "../../../src/io/tls/certificate_names.ts";
 import { findOwnCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
 import { canVerify, hasTrustedSigner } from "../../../src/io/tls/signers.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
-import { isPem, loadTlsOptions, readServerKey } from "../../lib/kit/connect/client_tls.ts";
+import { isPem, loadTlsOptions, readServerKey } from "../../lib/connect/client_tls.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { passwordVariable, tlsVariables } from "../../lib/kit/connect/tls_flags.ts";
-import type { Owner } from "../../lib/server_files/authority.ts";
-import { CertificateFiles, toSafeFileName } from "../../lib/server_files/certificate_files.ts";
+import { passwordVariable, tlsVariables } from "../../lib/connect/tls_flags.ts";
+import type { Owner } from "../../lib/certificates/authority.ts";
+import { CertificateFiles, toSafeFileName } from "../../lib/certificates/certificate_files.ts";
 
 export interface Certificates {
   /** Paths of the CA certificate, and of the client key and certificate that this command uses. */

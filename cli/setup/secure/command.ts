@@ -1,6 +1,6 @@
 import { Command } from "@commander-js/extra-typings";
-import { createWholeNumberParser } from "../../lib/kit/flags.ts";
-import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
+import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
 
 const more = `
 It makes certificates in DIR, and says for each step which lines of zoo.cfg to change and which

@@ -1,10 +1,10 @@
 import { openClient, type TlsOptions } from "../../../mod.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { sendFourLetterWord, type WordAnswer } from "../../lib/kit/connect/four_letter_word.ts";
+import { sendFourLetterWord, type WordAnswer } from "../../lib/connect/four_letter_word.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { deduplicatePorts, type EnsemblePorts, findPorts } from "../../lib/servers/ensemble_ports.ts";
-import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
+import { deduplicatePorts, type EnsemblePorts, findPorts } from "../../lib/status/ensemble_ports.ts";
+import { parseSrvrAnswer } from "../../lib/status/server_report.ts";
 
 /** One configuration change, applied to all servers in a rolling restart. */
 export interface Step {

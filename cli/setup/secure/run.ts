@@ -1,12 +1,12 @@
 import { basename, join } from "node:path";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { findNamedServers } from "../../lib/kit/connect/target.ts";
+import { findNamedServers } from "../../lib/connect/which_server/target.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { getProgramName } from "../../lib/kit/self.ts";
-import { lookUpSrv, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { lookUpSrv, readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { adviseOnOpenPort, describeOpenPort, describePort, tryPorts } from "../../lib/servers/port_probes.ts";
+import { adviseOnOpenPort, describeOpenPort, describePort, tryPorts } from "../../lib/status/port_probes.ts";
 import { type Certificates, prepareCertificates } from "./certificates.ts";
 import { answerMs, RestartedServers, type Step } from "./restarted_servers.ts";
 import { buildSteps } from "./steps.ts";

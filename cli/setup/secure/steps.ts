@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { adviseOnOpenPort, describeOpenPort, describePort, tryPorts } from "../../lib/servers/port_probes.ts";
-import { parsePairs, parseSrvrAnswer } from "../../lib/servers/server_report.ts";
+import { adviseOnOpenPort, describeOpenPort, describePort, tryPorts } from "../../lib/status/port_probes.ts";
+import { parsePairs, parseSrvrAnswer } from "../../lib/status/server_report.ts";
 import { answerMs, type RestartedServers, type Step } from "./restarted_servers.ts";
 
 /**

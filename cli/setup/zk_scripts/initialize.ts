@@ -3,19 +3,19 @@ import { join } from "node:path";
 import { failure } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { chownToDataDirOwner, makeDirectoryForServer } from "../../lib/server_files/data_owner.ts";
-import { refuseDataInUse } from "../../lib/server_files/data_user.ts";
-import { findStorage } from "../../lib/server_files/server_storage.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { chownToDataDirOwner, makeDirectoryForServer } from "../../lib/server_data/data_owner.ts";
+import { refuseDataInUse } from "../../lib/server_data/data_user.ts";
+import { findStorage } from "../../lib/server_data/server_storage.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 import { versionDirectoryMode } from "../../../src/storage/data_dirs.ts";
 import { lockDataDirs } from "../../../src/storage/data_lock.ts";
-import { explainStorageError } from "../../lib/server_files/storage_failure.ts";
+import { explainStorageError } from "../../lib/server_data/storage_failure.ts";
 import {
   readDataDirSetting,
   readZooCfgValues,
   resolveConfigPath,
-} from "../../lib/server_files/installation.ts";
+} from "../../lib/server_config/installation.ts";
 
 interface InitializeFlags {
   readonly configfile?: string;

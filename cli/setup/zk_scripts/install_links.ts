@@ -13,8 +13,8 @@ import { CliError, failure } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
-import { sampleName } from "../../lib/server_files/installation.ts";
-import { sampleConfig } from "../../lib/server_files/sample_config.ts" with { type: "macro" };
+import { sampleName } from "../../lib/server_config/installation.ts";
+import { sampleConfig } from "../../lib/server_config/sample_config.ts" with { type: "macro" };
 import { scriptNames } from "./names.ts";
 import { generateScript, scriptHead } from "./script_text.ts";
 

@@ -4,10 +4,10 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { envFilesVariable } from "../../../src/config/env_files.ts";
-import { flagVariables } from "../../lib/kit/connect/apache_client_settings.ts";
+import { flagVariables } from "../../lib/connect/apache_client_settings.ts";
 import { replaceProcess } from "../../lib/kit/process/replace_process.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
-import { chooseConfigDirectory, readEnvFileVariable } from "../../lib/server_files/installation.ts";
+import { chooseConfigDirectory, readEnvFileVariable } from "../../lib/server_config/installation.ts";
 import { generateLinkScript } from "./script_text.ts";
 
 /**

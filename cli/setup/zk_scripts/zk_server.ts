@@ -5,22 +5,22 @@ import { dirname, join } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { isProcessRunning } from "../../../src/io/process/is_running.ts";
 import { readProcessStat } from "../../../src/io/process/system_file.ts";
-import { userName } from "../../../src/io/process_info.ts";
+import { userName } from "../../../src/io/process/process_info.ts";
 import { zookeeperVersion } from "../../../src/admin/version.ts";
 import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { apacheVariables } from "../../../src/config/java_flags.ts";
 import { isWildcard } from "../../../src/quorum/membership.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import { normalizeText } from "../../../src/base/text.ts";
-import { getClientTls } from "../../lib/kit/connect/client_tls.ts";
-import { sendFourLetterWord, type WordAnswer } from "../../lib/kit/connect/four_letter_word.ts";
-import { readInstalledAddresses } from "../../lib/kit/connect/installed_addresses.ts";
+import { getClientTls } from "../../lib/connect/client_tls.ts";
+import { sendFourLetterWord, type WordAnswer } from "../../lib/connect/four_letter_word.ts";
+import { readInstalledAddresses } from "../../lib/connect/which_server/installed_addresses.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { CliError, ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
-import { parseSrvrAnswer } from "../../lib/servers/server_report.ts";
-import { refuseDataNearConfig } from "../../lib/server_files/data_near_config.ts";
+import { parseSrvrAnswer } from "../../lib/status/server_report.ts";
+import { refuseDataNearConfig } from "../../lib/server_data/data_near_config.ts";
 import {
   findLockHolderPid,
   findRunningServerPid,
@@ -28,8 +28,8 @@ import {
   isLockedHere,
   realPath,
   refuseOtherServer,
-} from "../../lib/server_files/data_user.ts";
-import { loadOwnTls } from "../../lib/server_files/own_server.ts";
+} from "../../lib/server_data/data_user.ts";
+import { loadOwnTls } from "../../lib/server_config/own_server.ts";
 import {
   findInstallationRoot,
   hasOwnConf,
@@ -39,7 +39,7 @@ import {
   readZooCfgValues,
   resolveConfigPath,
   toAbsolutePath,
-} from "../../lib/server_files/installation.ts";
+} from "../../lib/server_config/installation.ts";
 
 const usage =
   "Usage: zkServer.sh [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n";
@@ -66,7 +66,7 @@ export async function runZkServer(
       if (process.platform !== "win32") {
         process.execve?.(process.execPath, buildServerCommand(zooCfg), process.env as Record<string, string>);
       }
-      await (await import("../../lib/servers/run_server.ts")).runServer(zooCfg, serverFlags);
+      await (await import("../../lib/server_start/run_server.ts")).runServer(zooCfg, serverFlags);
       return ExitCode.done;
     case "start":
       return await start(zooCfg);

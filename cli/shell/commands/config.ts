@@ -9,10 +9,10 @@ import {
   type ZooKeeper,
 } from "../../../mod.ts";
 import { decodeApacheText } from "../../../src/base/text.ts";
-import { readWholeInput } from "../../../src/io/read_input.ts";
+import { readWholeInput } from "../../../src/io/disk/read_input.ts";
 import { findPlaintextMembers, formatPlaintextPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
-import { getClientTls } from "../../lib/kit/connect/client_tls.ts";
+import { getClientTls } from "../../lib/connect/client_tls.ts";
 import { explainBadReconfig, extractMemberLines, formatClientConfig } from "../config_text.ts";
 import { defineCommand } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";

@@ -1,6 +1,6 @@
 import type { ZooKeeper } from "../../../mod.ts";
 import { type Answer, type Call, defineCommand, type Shell } from "../shell_command.ts";
-import { stepsToJson } from "../../lib/subtrees/plan_text.ts";
+import { stepsToJson } from "../../lib/subtrees/plans/plan_text.ts";
 import { readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts";
 import {
   applyTransfer,

@@ -10,7 +10,7 @@ import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { type CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
-import { parseDuration } from "../../lib/kit/flags.ts";
+import { parseDuration } from "../../lib/kit/command_line/flags.ts";
 import { createZnode } from "../create_znode.ts";
 import { dataFlags } from "../operands.ts";
 import { suggestQuoting } from "../parse_call.ts";

@@ -174,7 +174,7 @@ async function prepareUndo(shell: Shell) {
   const { client, session: { servers } } = shell;
   // Another terminal has neither this one's directory nor its variables. Unreadable files give no advice,
   // and no error either.
-  const { findDataOfServers } = await import("../../lib/server_files/target_data.ts");
+  const { findDataOfServers } = await import("../../lib/server_data/look_back/target_data.ts");
   const dataDir = await findDataOfServers(servers).catch(() => undefined);
   const dataDirFlag = dataDir === undefined ? "" : ` --data-dir ${quoteForShell(dataDir)}`;
   await client.sync("/");

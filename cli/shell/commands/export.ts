@@ -7,7 +7,12 @@ import { isOpenAcl } from "../../lib/kit/text/acl_text.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
-import { formatShortList, formatStep, stepsToJson, summarizeSteps } from "../../lib/subtrees/plan_text.ts";
+import {
+  formatShortList,
+  formatStep,
+  stepsToJson,
+  summarizeSteps,
+} from "../../lib/subtrees/plans/plan_text.ts";
 import { findNumberedParents } from "../../lib/subtrees/sequence_counters.ts";
 import { isHidden, joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { dropEphemerals } from "../../lib/subtrees/subtree_copy.ts";

@@ -1,6 +1,6 @@
 import { BadArgumentsError, MultiError, NodeExistsError, ZkError } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
-import { inputBytesMax } from "../../../src/io/read_input.ts";
+import { inputBytesMax } from "../../../src/io/disk/read_input.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { explainRefusal, isReservedPath } from "../../lib/kit/explain_refusal.ts";
@@ -8,17 +8,17 @@ import type { Interruption } from "../../lib/kit/process/interruption.ts";
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { ApplyError, applyPlan, joinTransaction } from "../../lib/subtrees/apply_plan.ts";
-import { explainApply } from "../../lib/subtrees/explain_apply.ts";
-import { type Change, checkPlan, isDrift, isWrite, type Plan } from "../../lib/subtrees/plan.ts";
-import { planChanges, type PlanOptions } from "../../lib/subtrees/plan_changes.ts";
+import { ApplyError, applyPlan, joinTransaction } from "../../lib/subtrees/plans/apply_plan.ts";
+import { explainApply } from "../../lib/subtrees/plans/explain_apply.ts";
+import { type Change, checkPlan, isDrift, isWrite, type Plan } from "../../lib/subtrees/plans/plan.ts";
+import { planChanges, type PlanOptions } from "../../lib/subtrees/plans/plan_changes.ts";
 import {
   type ApplyReport,
   formatShortList,
   type Step,
   stepsToJson,
   summarizeSteps,
-} from "../../lib/subtrees/plan_text.ts";
+} from "../../lib/subtrees/plans/plan_text.ts";
 import type { ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { ifDifferentFlag, isStreamName } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
@@ -35,7 +35,7 @@ import {
 /** These modules are imported lazily, because they would slow down the start of every command. */
 const loadJson = () => import("../../lib/subtrees/subtree_json.ts");
 const loadDirectory = () => import("../../lib/subtrees/subtree_directory.ts");
-const loadPlanText = () => import("../../lib/subtrees/show_plan.ts");
+const loadPlanText = () => import("../../lib/subtrees/plans/show_plan.ts");
 
 const flags = {
   force: { short: "f", about: "Replace the data of znodes that exist" },

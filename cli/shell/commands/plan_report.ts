@@ -1,13 +1,13 @@
 /** Shared by the commands that write subtrees: the flags to review a plan, and the report on stderr. */
 import type { Interruption } from "../../lib/kit/process/interruption.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
-import type { ApplyOptions } from "../../lib/subtrees/apply_plan.ts";
-import { isWrite } from "../../lib/subtrees/plan.ts";
-import { ApplyReport, describeDryRun } from "../../lib/subtrees/plan_text.ts";
+import type { ApplyOptions } from "../../lib/subtrees/plans/apply_plan.ts";
+import { isWrite } from "../../lib/subtrees/plans/plan.ts";
+import { ApplyReport, describeDryRun } from "../../lib/subtrees/plans/plan_text.ts";
 import type { FlagTable, Shell } from "../shell_command.ts";
 
 /** Imported lazily, because it would slow down the start of every command. */
-export const loadPlanId = () => import("../../lib/subtrees/plan_id.ts");
+export const loadPlanId = () => import("../../lib/subtrees/plans/plan_id.ts");
 
 export const reviewFlags = {
   "dry-run": {

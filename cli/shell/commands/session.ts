@@ -1,6 +1,6 @@
 import { hex } from "../../lib/kit/text/hex.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { type Call, defineCommand, type Shell } from "../shell_command.ts";
 
 /** @see Apache's AddAuthCommand */

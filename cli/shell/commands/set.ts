@@ -1,6 +1,6 @@
 import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import { hasData } from "../../lib/subtrees/has_data.ts";
+import { hasData } from "./has_data.ts";
 import { createZnode } from "../create_znode.ts";
 import { dataFlags, defineVersionFlag, ifDifferentFlag } from "../operands.ts";
 import type { ParentsAhead } from "../script/parents_ahead.ts";

@@ -1,14 +1,14 @@
 /** `status` and `ensemble`, which are also commands of `zoon`. Their code is loaded when they run. */
 import { fsyncDelayMs } from "../../../src/local_ensemble/fsync_delay.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import { parseDuration } from "../../lib/kit/flags.ts";
+import { parseDuration } from "../../lib/kit/command_line/flags.ts";
 import {
   delayHelp,
   runningDataDirHelp,
   serverActionNames,
   serverActions,
   undoneStates,
-} from "../../lib/servers/server_actions.ts";
+} from "../../lib/local_ensemble/server_actions.ts";
 import { defineCommand } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 

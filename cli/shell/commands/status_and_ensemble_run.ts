@@ -1,5 +1,5 @@
 /** Implements the shell's `status` and `ensemble` commands. */
-import { chooseShellEnsemble } from "../../lib/kit/connect/target.ts";
+import { chooseShellEnsemble } from "../../lib/connect/which_server/target.ts";
 import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
 import {
@@ -7,11 +7,11 @@ import {
   runServerAction,
   showEnsemble,
   stopLocalEnsemble,
-} from "../../lib/servers/ensemble_orders.ts";
-import type { ServerAction } from "../../lib/servers/server_actions.ts";
-import { hasSettled } from "../../lib/servers/server_view.ts";
-import type { ServersAnswer } from "../../lib/servers/servers_answer.ts";
-import { askStatus } from "../../lib/servers/status_answer.ts";
+} from "../../lib/local_ensemble/ensemble_orders.ts";
+import type { ServerAction } from "../../lib/local_ensemble/server_actions.ts";
+import { hasSettled } from "../../lib/local_ensemble/server_view.ts";
+import type { ServersAnswer } from "../../lib/kit/servers_answer.ts";
+import { askStatus } from "../../lib/status/status_answer.ts";
 import type { Answer, Shell } from "../shell_command.ts";
 
 /** After a fault, the longest time that the next line waits for the election to end, in ms. */

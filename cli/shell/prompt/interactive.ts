@@ -1,9 +1,9 @@
 import { ConnectionLossError, SessionExpiredError } from "../../../mod.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { isTerminal } from "../../../src/io/process/is_terminal.ts";
-import { ensembleDirFromEnv } from "../../lib/kit/local_ensemble.ts";
+import { ensembleDirFromEnv } from "../../lib/connect/which_server/default_directories.ts";
 import { getSignalExitCode } from "../../lib/kit/process/interruption.ts";
-import { isInForeground } from "../../lib/kit/process/job_control.ts";
+import { isInForeground } from "../../lib/user_command/job_control.ts";
 import { listStopSignals } from "../../lib/kit/process/stop_signals.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { supportsCursorMovement } from "../../lib/kit/text/style.ts";

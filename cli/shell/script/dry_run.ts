@@ -5,7 +5,7 @@
  */
 import { accessSync, constants, statSync } from "node:fs";
 import { dirname, resolve, sep } from "node:path";
-import { isStdinName, readWholeInput } from "../../../src/io/read_input.ts";
+import { isStdinName, readWholeInput } from "../../../src/io/disk/read_input.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { isStreamName } from "../operands.ts";

@@ -11,7 +11,7 @@ import { type Mistake, readLine, readWords, type Scope, type Statement } from ".
 import { OpenTransaction, StepError } from "./transaction.ts";
 import { Variables } from "./variables.ts";
 import { nounFor } from "../../lib/kit/text/quantities.ts";
-import { needsRaisedMaxBuffer } from "../../lib/kit/connect/large_requests.ts";
+import { needsRaisedMaxBuffer } from "../../lib/connect/large_requests.ts";
 
 export interface InterpreterOptions {
   /** The values of `--var`. */

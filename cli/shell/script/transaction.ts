@@ -3,13 +3,13 @@ import { formatZkError } from "../../lib/kit/error_text.ts";
 import { failure, interrupted } from "../../lib/kit/errors.ts";
 import { explainRefusal } from "../../lib/kit/explain_refusal.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
-import { PendingWrites } from "../../lib/subtrees/pending_writes.ts";
-import { describeRace } from "../../lib/subtrees/plan_text.ts";
-import { computeNeededBufferBytes } from "../../lib/subtrees/write_sizes.ts";
+import { PendingWrites } from "../../lib/subtrees/plans/pending_writes.ts";
+import { describeRace } from "../../lib/subtrees/plans/plan_text.ts";
+import { computeNeededBufferBytes } from "../../lib/subtrees/plans/write_sizes.ts";
 import type { Line } from "../line_runner.ts";
 import type { Answer, FlagTable, Shell, StepSpec } from "../shell_command.ts";
 import type { Statement } from "./statement.ts";
-import { checkRequestSize } from "../../lib/kit/connect/large_requests.ts";
+import { checkRequestSize } from "../../lib/connect/large_requests.ts";
 
 /** A line between `begin` and `commit`. */
 export interface Step extends Statement {

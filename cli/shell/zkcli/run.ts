@@ -1,4 +1,4 @@
-import { streamStdin } from "../../../src/io/read_input.ts";
+import { streamStdin } from "../../../src/io/disk/read_input.ts";
 import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { createBatchHost, runBatch } from "../batch.ts";
 import { commandTable } from "../command_table.ts";

@@ -8,7 +8,7 @@ import type { ClientState } from "../../../mod.ts";
 import { CliError, failure, isWrongUsage, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { printedWarnings } from "../../lib/kit/output.ts";
-import { ApplyError } from "../../lib/subtrees/apply_plan.ts";
+import { ApplyError } from "../../lib/subtrees/plans/apply_plan.ts";
 import { findCommand } from "../find_command.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import { findFlag } from "../parse_call.ts";

@@ -1,5 +1,5 @@
 /** Calls on TCP sockets that the runtime does not offer. They work only on Linux, and only with FFI. */
-import { type LibcCall, loadLibcFunction } from "../libc.ts";
+import { type LibcCall, loadLibcFunction } from "../process/libc.ts";
 
 /** The level and number of each option. */
 const options = { TCP_NOTSENT_LOWAT: [6, 25], SO_RCVBUF: [1, 8] } as const;

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { hostname } from "node:os";
 import type { LockHolder } from "../../storage/data_lock.ts";
-import { takeSystemLock } from "../system_lock.ts";
+import { takeSystemLock } from "./system_lock.ts";
 import { isProcessRunning } from "./is_running.ts";
 import { readProcessStat, readSystemFile } from "./system_file.ts";
 

@@ -7,8 +7,8 @@ import type { StoreFile } from "../../config/tls_config.ts";
 import { describeTlsError } from "../../tls/library_error.ts";
 import { readStore } from "../../tls/read_store.ts";
 import { type Store, StoreError } from "../../tls/store.ts";
-import { userName } from "../process_info.ts";
-import { InputLimitError, readWholeFile } from "../read_input.ts";
+import { userName } from "../process/process_info.ts";
+import { InputLimitError, readWholeFile } from "../disk/read_input.ts";
 import { storeCrypto } from "./store_crypto.ts";
 
 /** @returns The certificates of a trust store, also as PEM. There is at least one. @throws {ConfigError} */

@@ -6,7 +6,7 @@ import type { ServerConfig } from "../../config/server_config.ts";
 import { WorkerServer } from "../../workers/worker_server.ts";
 import { dialUnixSocket } from "../network/private_socket.ts";
 import { createMachineEnvironment } from "../machine.ts";
-import { processStatus } from "../process_info.ts";
+import { processStatus } from "../process/process_info.ts";
 import { TlsIdentity } from "../tls/tls_identity.ts";
 
 /**

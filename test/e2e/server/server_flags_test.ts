@@ -2,8 +2,8 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { findPortOwner } from "../../../cli/lib/kit/process/port_owner.ts";
-import { readLayout } from "../../../cli/lib/servers/ensemble_directory.ts";
-import { computeConsolePort } from "../../../cli/lib/servers/layout.ts";
+import { readLayout } from "../../../cli/lib/local_ensemble/ensemble_directory.ts";
+import { computeConsolePort } from "../../../cli/lib/local_ensemble/layout.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { unshare } from "../../kit/namespaces.ts";
 import { runProcessSync } from "../../kit/process.ts";

@@ -7,7 +7,7 @@ import { unshare } from "../../kit/namespaces.ts";
 import { runProcess, runProcessSync } from "../../kit/process.ts";
 import { startServer } from "../../kit/server.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
 import { runZoon, zoonBinary } from "../../kit/zoon.ts";
 

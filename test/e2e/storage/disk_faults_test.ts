@@ -1,6 +1,6 @@
 /**
- * The real disk under faults, which the simulator's disk cannot show: `src/io/node_disk.ts` and
- * `src/io/txn_log_thread.ts`. A new server writes its log in the runtime's pool, and a busy one on
+ * The real disk under faults, which the simulator's disk cannot show: `src/io/disk/node_disk.ts` and
+ * `src/io/disk/txn_log_thread.ts`. A new server writes its log in the runtime's pool, and a busy one on
  * the log's thread. After each fault the server is killed, and must come back with exactly its acknowledged
  * writes.
  */

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { findConnectionProblem } from "../../../cli/lib/kit/connect/connection_problem.ts";
+import { findConnectionProblem } from "../../../cli/lib/connect/connection_problem.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { readyPattern } from "../../kit/server.ts";
 import { makeTempPath } from "../../kit/temporary.ts";

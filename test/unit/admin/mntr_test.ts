@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { parseMntrFigures } from "../../../cli/lib/servers/server_report.ts";
+import { parseMntrFigures } from "../../../cli/lib/status/server_report.ts";
 import type { EnsembleStatus, StatusView } from "../../../src/admin/status_view.ts";
 import { formatPrometheus } from "../../../src/admin/http/prometheus.ts";
 import { formatNotServingLines, mntr, monitor } from "../../../src/admin/words/mntr.ts";

@@ -1,6 +1,6 @@
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
-import { forgetClientTls } from "../../../cli/lib/kit/connect/client_tls.ts";
-import { buildProgram, runProgram } from "../../../cli/lib/kit/program.ts";
+import { forgetClientTls } from "../../../cli/lib/connect/client_tls.ts";
+import { buildProgram, runProgram } from "../../../cli/lib/kit/command_line/program.ts";
 
 /** What a run of the program printed, and its exit code. */
 export interface RunResult {

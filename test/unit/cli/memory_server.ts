@@ -3,7 +3,7 @@
  * happens to each request. Time passes only while a client has no connection, and then at once.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { anyRequestSize } from "../../../cli/lib/kit/connect/large_requests.ts";
+import { anyRequestSize } from "../../../cli/lib/connect/large_requests.ts";
 import type { ZooKeeper } from "../../../mod.ts";
 import type { Socket, SocketEvents } from "../../../src/base/network.ts";
 import { seededRandom } from "../../../src/base/random.ts";

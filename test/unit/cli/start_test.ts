@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { loadCommands } from "../../../cli/command_table.ts";
@@ -45,13 +45,19 @@ test("a command loads the client, TLS and the server only when it runs", async (
   expect(definitions).toContain("cli/coordinate/lock/command.ts");
   const loaded = new Set<string>();
   for (const file of definitions) await loadedWith(file, loaded);
-  const rooms = /^(mod\.ts|src\/(client|tls|server|storage|serving|replication)\/|src\/io\/gssapi)/;
-  expect([...loaded].filter((file) => rooms.test(file))).toEqual([]);
+  const folders = ["client", "tls", "server", "storage", "serving", "replication"].map((name) =>
+    `src/${name}/`
+  );
+  const late = ["mod.ts", ...folders, "src/io/kerberos/gssapi.ts"];
+  expect(late.filter((path) => !existsSync(join(root, path)))).toEqual([]);
+  expect([...loaded].filter((file) => late.some((path) => file.startsWith(path)))).toEqual([]);
 });
 
 slowTest("a plain client command loads neither zod nor the keys of zoo.cfg", async () => {
   const main = join(root, "cli/main.ts");
   await using server = await startServer({ cfg: null, zoon: [process.execPath, main] });
+  const late = ["node_modules/zod/", "src/config/keys.ts", "src/config/key_rows/"];
+  expect(late.filter((path) => !existsSync(join(root, path)))).toEqual([]);
   const cwd = makeTempDir();
   writeFileSync(
     join(cwd, "list.js"),
@@ -66,6 +72,6 @@ slowTest("a plain client command loads neither zod nor the keys of zoo.cfg", asy
     });
     const loaded = (await Bun.file(join(cwd, "loaded")).text()).replaceAll("\\", "/").split("\n");
     expect(loaded).toContainEqual(expect.stringContaining(`/${words[0]}/run.ts`));
-    expect(loaded.filter((file) => /node_modules\/zod\/|config\/key(?:s\.ts|_rows)/.test(file))).toEqual([]);
+    expect(loaded.filter((file) => late.some((path) => file.includes(`/${path}`)))).toEqual([]);
   }
 });

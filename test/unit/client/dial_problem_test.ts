@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { describeDialError } from "../../../src/client/dial_problem.ts";
-import { isRefused, isReset } from "../../../cli/lib/kit/connect/dial_errors.ts";
+import { isRefused, isReset } from "../../../cli/lib/connect/dial_errors.ts";
 
 /** As node:net fails for a name with two addresses. */
 function failBoth(...codes: [string, string]): Error {

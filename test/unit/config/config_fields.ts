@@ -15,7 +15,7 @@ export interface ConfigField {
 const passedTo: Readonly<Record<string, string>> = {
   "limits.multiRead": "src/pipeline/op.ts",
   "ensemble": "src/consensus/election_host.ts",
-  "ensemble.sasl.kerberos": "src/io/gssapi.ts",
+  "ensemble.sasl.kerberos": "src/io/kerberos/gssapi.ts",
 };
 
 const isProduct = (file: string) => /^(?:src|cli)\//.test(file.slice(root.length + 1));

@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { collectConfigSources } from "../../../cli/lib/server_files/config_sources.ts";
+import { collectConfigSources } from "../../../cli/lib/server_config/config_sources.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { runProcessSync } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";

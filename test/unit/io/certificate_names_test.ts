@@ -21,7 +21,7 @@ import {
 } from "../../kit/raw_certificate.ts";
 
 // Loaded last, as it needs the first import.
-const { Authority } = await import("../../../cli/lib/server_files/authority.ts");
+const { Authority } = await import("../../../cli/lib/certificates/authority.ts");
 
 const until = new Date(Date.now() + 86_400_000);
 const { authority } = await Authority.make("CA", until);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { Network, Socket, SocketEvents } from "../../../src/base/network.ts";
-import { CuttableNetwork } from "../../../src/io/network/cuttable_network.ts";
+import { CuttableNetwork } from "../../../src/io/faults/cuttable_network.ts";
 import { expectFailure } from "../../kit/failure.ts";
 import { MemoryNetwork } from "../../kit/memory_network.ts";
 

@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { CertificateFiles } from "../../../cli/lib/server_files/certificate_files.ts";
+import { CertificateFiles } from "../../../cli/lib/certificates/certificate_files.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { ignoringEvents } from "../../../src/base/network.ts";
 import type { QuorumTlsConfig } from "../../../src/config/tls_config.ts";

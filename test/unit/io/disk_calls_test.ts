@@ -2,9 +2,9 @@
 import { afterEach, describe, expect, mock, spyOn, test } from "bun:test";
 import * as fs from "node:fs";
 import type { Disk, DiskFile, FileCall } from "../../../src/base/disk.ts";
-import { DriveFlush } from "../../../src/io/drive_flush.ts";
-import { LogThread, type WriteFailure } from "../../../src/io/txn_log_thread.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { DriveFlush } from "../../../src/io/disk/drive_flush.ts";
+import { LogThread, type WriteFailure } from "../../../src/io/disk/txn_log_thread.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
 import { patterned } from "./network_suite.ts";
 
@@ -15,7 +15,7 @@ async function loadDiskOfMacOs(): Promise<Disk> {
   const { platform } = process;
   Object.defineProperty(process, "platform", { value: "darwin" });
   try {
-    return (await import(`${import.meta.dir}/../../../src/io/node_disk.ts?darwin`)).nodeDisk;
+    return (await import(`${import.meta.dir}/../../../src/io/disk/node_disk.ts?darwin`)).nodeDisk;
   } finally {
     Object.defineProperty(process, "platform", { value: platform });
   }

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "bun:test";
 import { closeSync, openSync, writeFileSync } from "node:fs";
-import { DriveFlush, fullFsync } from "../../../src/io/drive_flush.ts";
+import { DriveFlush, fullFsync } from "../../../src/io/disk/drive_flush.ts";
 import { makeTempPath } from "../../kit/temporary.ts";
 import { WatchedWorkers } from "./_watched_workers.ts";
 

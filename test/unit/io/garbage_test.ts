@@ -1,7 +1,7 @@
 import { expect, spyOn } from "bun:test";
 import { slowTest } from "../../kit/quick_run.ts";
 import { memoryBudget } from "../../../src/base/memory_budget.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { limitGarbage } from "../../../src/io/process/garbage.ts";
 
 slowTest("garbage is collected while files are read without a break, as at a start", () => {

@@ -2,11 +2,11 @@
 import { afterEach, beforeEach, describe, expect, mock, spyOn, test } from "bun:test";
 import * as fs from "node:fs";
 import { type Logger, silentLogger } from "../../../src/base/log.ts";
-import * as gssapi from "../../../src/io/gssapi.ts";
-import { prepareKerberos } from "../../../src/io/kerberos_setup.ts";
-import { anyServer, getTicket, KerberosTickets } from "../../../src/io/kerberos_tickets.ts";
-import { clearKeyVersion } from "../../../src/io/kerberos_token.ts";
-import * as libc from "../../../src/io/libc.ts";
+import * as gssapi from "../../../src/io/kerberos/gssapi.ts";
+import { prepareKerberos } from "../../../src/io/kerberos/kerberos_setup.ts";
+import { anyServer, getTicket, KerberosTickets } from "../../../src/io/kerberos/kerberos_tickets.ts";
+import { clearKeyVersion } from "../../../src/io/kerberos/kerberos_token.ts";
+import * as libc from "../../../src/io/process/libc.ts";
 import { GssError } from "../../../src/protocol/sasl/gssapi.ts";
 import { expectFailure } from "../../kit/failure.ts";
 import { load } from "../../kit/load_config.ts";

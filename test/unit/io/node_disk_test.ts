@@ -1,9 +1,9 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import * as fs from "node:fs";
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { codeOf, testDisk } from "../../kit/disk_suite.ts";
-import { LogThread, type WriteFailure } from "../../../src/io/txn_log_thread.ts";
+import { LogThread, type WriteFailure } from "../../../src/io/disk/txn_log_thread.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 

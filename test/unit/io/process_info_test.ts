@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { formatUtcTime, processStatus } from "../../../src/io/process_info.ts";
+import { formatUtcTime, processStatus } from "../../../src/io/process/process_info.ts";
 
 test("the build date is a time in UTC to the minute, or says that this is source", () => {
   expect(formatUtcTime("2026-11-21T03:17:33+02:00")).toBe("2026-11-21 01:17 UTC");

@@ -2,7 +2,7 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { toBunTlsOptions } from "../../../cli/lib/kit/connect/client_tls.ts";
+import { toBunTlsOptions } from "../../../cli/lib/connect/client_tls.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
 import { ignoringEvents } from "../../../src/base/network.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";

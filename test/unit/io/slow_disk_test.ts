@@ -1,7 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { join } from "node:path";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
-import { FsyncDelay } from "../../../src/io/slow_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
+import { FsyncDelay } from "../../../src/io/faults/slow_disk.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 
 const directory = makeTempDir();

@@ -1,8 +1,8 @@
 import { expect, spyOn, test } from "bun:test";
 import { slowTest } from "../../kit/quick_run.ts";
 import * as fs from "node:fs";
-import { loadLibcFunction } from "../../../src/io/libc.ts";
-import { takeSystemLock } from "../../../src/io/system_lock.ts";
+import { loadLibcFunction } from "../../../src/io/process/libc.ts";
+import { takeSystemLock } from "../../../src/io/process/system_lock.ts";
 import type { DataLock } from "../../../src/storage/data_lock.ts";
 import { startProcess } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
@@ -11,7 +11,7 @@ const directory = makeTempDir();
 
 /** Starts a process that tries the lock and stays. */
 async function contender() {
-  const module = JSON.stringify(import.meta.resolve("../../../src/io/system_lock.ts"));
+  const module = JSON.stringify(import.meta.resolve("../../../src/io/process/system_lock.ts"));
   const child = startProcess([
     process.execPath,
     "-e",

@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from "bun:test";
 import { slowTest } from "../../kit/quick_run.ts";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CertificateFiles } from "../../../cli/lib/server_files/certificate_files.ts";
+import { CertificateFiles } from "../../../cli/lib/certificates/certificate_files.ts";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import type { TlsSettings } from "../../../src/config/tls_config.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";

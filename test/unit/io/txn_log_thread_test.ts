@@ -1,7 +1,7 @@
 /** The life of the log's thread. `node_disk_test.ts` has its short and failed writes. */
 import { describe, expect, spyOn, test } from "bun:test";
 import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
-import { LogThread, type WriteFailure } from "../../../src/io/txn_log_thread.ts";
+import { LogThread, type WriteFailure } from "../../../src/io/disk/txn_log_thread.ts";
 import { makeTempPath } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 import { WatchedWorkers } from "./_watched_workers.ts";

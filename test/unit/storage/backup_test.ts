@@ -1,6 +1,6 @@
 /** Backups: exact at one zxid, told from fuzzy snapshots, and the first state of a new ensemble. */
 import { describe, expect, test } from "bun:test";
-import { packerFor } from "../../../src/io/packers.ts";
+import { packerFor } from "../../../src/io/disk/packers.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { bootstrapFrom, loadBackup, recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";

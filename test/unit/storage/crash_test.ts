@@ -7,7 +7,7 @@
 import { expect } from "bun:test";
 import type { DiskError } from "../../../src/base/disk.ts";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { packerFor } from "../../../src/io/packers.ts";
+import { packerFor } from "../../../src/io/disk/packers.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { Access } from "../../../src/auth/access.ts";

@@ -3,7 +3,7 @@
  * server does not start.
  */
 import { describe, expect, test } from "bun:test";
-import { loadData } from "../../../cli/lib/kit/files/load_data.ts";
+import { loadData } from "../../../cli/lib/server_data/load_data.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { compareHistories } from "../../../src/consensus/history.ts";

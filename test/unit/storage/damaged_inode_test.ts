@@ -1,6 +1,6 @@
 /** A file whose inode is damaged: it is listed, but every other call with its name fails. */
 import { describe, expect, test } from "bun:test";
-import { loadPast } from "../../../cli/lib/server_files/look_back/past.ts";
+import { loadPast } from "../../../cli/lib/server_data/look_back/past.ts";
 import { adviseOnDiskError, DiskError, type DiskErrorCode } from "../../../src/base/disk.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";

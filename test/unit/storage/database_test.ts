@@ -10,7 +10,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { makeOldFilesDirName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
-import { loadPast } from "../../../cli/lib/server_files/look_back/past.ts";
+import { loadPast } from "../../../cli/lib/server_data/look_back/past.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { TreeSnapshotCursor, TreeSnapshotLoader } from "../../../src/tree/tree_snapshot.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
-import { findLastDeletion } from "../../../cli/lib/server_files/look_back/deletion.ts";
+import { findLastDeletion } from "../../../cli/lib/server_data/look_back/deletion.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { create, entryOf, remove, setData } from "../../kit/txns.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { readChanges } from "../../../cli/lib/server_files/look_back/history.ts";
+import { readChanges } from "../../../cli/lib/server_data/look_back/history.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, logFile, pathFor } from "../../kit/log_files.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
-import { packerFor } from "../../../src/io/packers.ts";
+import { packerFor } from "../../../src/io/disk/packers.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
 import { loadBackup } from "../../../src/storage/snapshots/backup.ts";

@@ -5,7 +5,7 @@ import { describe, expect, test } from "bun:test";
 import { gzipSync } from "node:zlib";
 import { compress } from "snappyjs";
 import { seededRandom } from "../../../src/base/random.ts";
-import { packerFor } from "../../../src/io/packers.ts";
+import { packerFor } from "../../../src/io/disk/packers.ts";
 import { type ByteSource, joinBlocks } from "../../../src/storage/byte_source.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { gunzip } from "../../../src/storage/snapshots/gunzip.ts";

@@ -4,7 +4,7 @@ import {
   findRecoverableRange,
   findZxidAtTime,
   loadPast,
-} from "../../../cli/lib/server_files/look_back/past.ts";
+} from "../../../cli/lib/server_data/look_back/past.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { MissingTxnsError } from "../../../src/storage/errors.ts";
 import { logName } from "../../../src/storage/file_names.ts";

@@ -7,7 +7,7 @@ import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Disk } from "../../../src/base/disk.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { inspect } from "../../../src/storage/recovery/inspect.ts";

@@ -7,7 +7,7 @@ import { describe, expect, test } from "bun:test";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { readFileSync } from "node:fs";
 import { join as joinPath } from "node:path";
-import { packerFor } from "../../../src/io/packers.ts";
+import { packerFor } from "../../../src/io/disk/packers.ts";
 import type { DiskError } from "../../../src/base/disk.ts";
 import { adler32 } from "../../../src/storage/adler32.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { loadPast } from "../../../cli/lib/server_files/look_back/past.ts";
+import { loadPast } from "../../../cli/lib/server_data/look_back/past.ts";
 import { judgeCharset } from "../../../cli/monitor/upgrade_check/charset.ts";
 import { statPersistedBytes } from "../../../src/protocol/stat.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";

@@ -1,7 +1,7 @@
 /** The purge and the search by time, after a leader's clock was wrong for a while. */
 import { describe, expect, test } from "bun:test";
-import { readChanges } from "../../../cli/lib/server_files/look_back/history.ts";
-import { findZxidAtTime } from "../../../cli/lib/server_files/look_back/past.ts";
+import { readChanges } from "../../../cli/lib/server_data/look_back/history.ts";
+import { findZxidAtTime } from "../../../cli/lib/server_data/look_back/past.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";

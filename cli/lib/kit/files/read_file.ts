@@ -1,5 +1,5 @@
-import { userName } from "../../../../src/io/process_info.ts";
-import { readWholeFile } from "../../../../src/io/read_input.ts";
+import { userName } from "../../../../src/io/process/process_info.ts";
+import { readWholeFile } from "../../../../src/io/disk/read_input.ts";
 
 /**
  * Reads a file for a configuration.

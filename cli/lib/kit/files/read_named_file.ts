@@ -1,5 +1,5 @@
 import { decodeApacheText, normalizeText } from "../../../../src/base/text.ts";
-import { readWholeFile } from "../../../../src/io/read_input.ts";
+import { readWholeFile } from "../../../../src/io/disk/read_input.ts";
 import { wrongUsage } from "../errors.ts";
 import { describeFileError } from "./file_reason.ts";
 

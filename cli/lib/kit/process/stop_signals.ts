@@ -1,5 +1,5 @@
 import { closeSync, openSync, readFileSync } from "node:fs";
-import { loadLibcFunction } from "../../../../src/io/libc.ts";
+import { loadLibcFunction } from "../../../../src/io/process/libc.ts";
 import { onParentEnd } from "../../../../src/io/process/parent_process.ts";
 import { writeErr } from "../output.ts";
 

@@ -1,6 +1,6 @@
 import { createTextDecoder, zeroByteProblem } from "../../../../src/base/text.ts";
 import { countInput } from "../../../../src/io/process/jit_policy.ts";
-import { inputBytesMax, InputLimitError } from "../../../../src/io/read_input.ts";
+import { inputBytesMax, InputLimitError } from "../../../../src/io/disk/read_input.ts";
 import { wrongUsage } from "../errors.ts";
 
 /**

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nodeDisk } from "../../../../src/io/node_disk.ts";
+import { nodeDisk } from "../../../../src/io/disk/node_disk.ts";
 import { logFile, writeSnapshotNow } from "../../../kit/log_files.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { TerminalRun } from "../../../kit/terminal.ts";

@@ -5,7 +5,7 @@ import type { Report } from "../../../../cli/bench/report/report.ts";
 import {
   findConnectionProblem,
   nothingListensThere,
-} from "../../../../cli/lib/kit/connect/connection_problem.ts";
+} from "../../../../cli/lib/connect/connection_problem.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 import { until, untilMaxMs } from "../../../kit/wait.ts";
 import { patientFlags, startZoon, zoonBinary } from "../../../kit/zoon.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Finding } from "../../../../cli/lib/servers/finding.ts";
+import type { Finding } from "../../../../cli/lib/status/finding.ts";
 import { canMakeMachines, makeMachines } from "../../../kit/machines.ts";
 import { type Finished, runProcess, startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";

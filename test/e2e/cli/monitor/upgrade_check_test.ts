@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
-import type { ServerEvidence } from "../../../../cli/lib/servers/server_evidence.ts";
+import type { ServerEvidence } from "../../../../cli/lib/status/server_evidence.ts";
 import { changesFromApache } from "../../../../cli/monitor/upgrade_check/apache_releases.ts";
 import { planUpgrade } from "../../../../cli/monitor/upgrade_check/plan.ts";
 import { configureStores, makeAuthority, makeServerCertificate } from "../../../kit/certificate_chains.ts";

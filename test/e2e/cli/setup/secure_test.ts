@@ -9,7 +9,7 @@ import { connect } from "../../../../mod.ts";
 import {
   findConnectionProblem,
   nothingListensThere,
-} from "../../../../cli/lib/kit/connect/connection_problem.ts";
+} from "../../../../cli/lib/connect/connection_problem.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import type { RunningProcess } from "../../../kit/process.ts";
 import { readyPattern } from "../../../kit/server.ts";

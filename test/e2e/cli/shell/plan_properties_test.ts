@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findDifferences } from "../../../../cli/data/diff/find_differences.ts";
 import { formatDifference } from "../../../../cli/data/diff/run.ts";
-import { anyRequestSize } from "../../../../cli/lib/kit/connect/large_requests.ts";
+import { anyRequestSize } from "../../../../cli/lib/connect/large_requests.ts";
 import { parseAcl } from "../../../../cli/lib/kit/text/acl_text.ts";
 import { nextSequenceNumber } from "../../../../cli/lib/subtrees/sequence_counters.ts";
 import { listSubtree, type ZnodeContent } from "../../../../cli/lib/subtrees/subtree.ts";

@@ -9,7 +9,7 @@ import * as machine from "../../../../cli/bench/machine.ts";
 import type { Report } from "../../../../cli/bench/report/report.ts";
 import * as round from "../../../../cli/bench/round.ts";
 import * as target from "../../../../cli/bench/target.ts";
-import * as session from "../../../../cli/lib/kit/connect/session.ts";
+import * as session from "../../../../cli/lib/connect/session.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { runInVirtualTime, serverA } from "./_modelled_run.ts";
 import { type Received, type VirtualServer, VirtualServers } from "./_virtual_servers.ts";

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { Command } from "@commander-js/extra-typings";
 import { defineFlags } from "../../../../cli/bench/options.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
-import { withTlsFlags } from "../../../../cli/lib/kit/connect/tls_flags.ts";
+import { withTlsFlags } from "../../../../cli/lib/connect/tls_flags.ts";
 import { expectFailure, failure } from "../../../kit/failure.ts";
 import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
 import { toPattern } from "../../../kit/text_pattern.ts";

@@ -10,7 +10,7 @@ import {
   parseSizeRange,
   parseVaryFlag,
 } from "../../../../cli/bench/flags.ts";
-import { createWholeNumberParser, parseDurationFlag } from "../../../../cli/lib/kit/flags.ts";
+import { createWholeNumberParser, parseDurationFlag } from "../../../../cli/lib/kit/command_line/flags.ts";
 import { type BenchFlags, defineFlags } from "../../../../cli/bench/options.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import { planRound, readQuestion } from "../../../../cli/bench/question.ts";

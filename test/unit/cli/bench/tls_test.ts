@@ -1,7 +1,7 @@
 /** What the reports say about TLS. */
 import { expect, spyOn, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
-import * as clientTls from "../../../../cli/lib/kit/connect/client_tls.ts";
+import * as clientTls from "../../../../cli/lib/connect/client_tls.ts";
 import { makeTempPath } from "../../../kit/temporary.ts";
 import { runInVirtualTime, runModelled, serverA, serverB } from "./_modelled_run.ts";
 

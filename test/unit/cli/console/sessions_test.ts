@@ -6,7 +6,7 @@ import {
   readSession,
   readWatchers,
 } from "../../../../cli/console/sessions.ts";
-import type { WordAnswer } from "../../../../cli/lib/kit/connect/four_letter_word.ts";
+import type { WordAnswer } from "../../../../cli/lib/connect/four_letter_word.ts";
 import { notServing } from "../../../../src/admin/refusal_text.ts";
 
 test("the reply to cons tells the client of a session, and its timeout", () => {

@@ -2,9 +2,9 @@
 import { expect, jest, spyOn, test } from "bun:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { loadCommands } from "../../../../cli/command_table.ts";
-import * as sessions from "../../../../cli/lib/kit/connect/client_session.ts";
-import * as commands from "../../../../cli/lib/kit/process/child_command.ts";
-import { HeldRun } from "../../../../cli/lib/kit/process/held_command.ts";
+import * as sessions from "../../../../cli/lib/connect/client_session.ts";
+import * as commands from "../../../../cli/lib/user_command/child_command.ts";
+import { HeldRun } from "../../../../cli/lib/user_command/held_command.ts";
 import { environmentOf } from "../../../../src/client/internals.ts";
 import { Mutex } from "../../../../src/recipes/mod.ts";
 import type { ManualClock } from "../../../kit/manual_clock.ts";

@@ -1,4 +1,4 @@
-import type { LocalServerState, LocalServerView } from "../../../../cli/lib/servers/server_view.ts";
+import type { LocalServerState, LocalServerView } from "../../../../cli/lib/local_ensemble/server_view.ts";
 
 /** A server for tests. */
 export function view(

@@ -8,12 +8,12 @@ import {
   serverPaths,
   writeEnsemble,
   writeMissingFiles,
-} from "../../../../cli/lib/servers/ensemble_directory.ts";
-import { readPid } from "../../../../cli/lib/kit/running_ensemble.ts";
+} from "../../../../cli/lib/local_ensemble/ensemble_directory.ts";
+import { readPid } from "../../../../cli/lib/connect/which_server/running_ensemble.ts";
 import { Launcher } from "../../../../cli/ensemble/launcher.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
-import { type Layout, planLayout } from "../../../../cli/lib/servers/layout.ts";
-import type { LocalServerState } from "../../../../cli/lib/servers/server_view.ts";
+import { type Layout, planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
+import type { LocalServerState } from "../../../../cli/lib/local_ensemble/server_view.ts";
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
 import { reserveBasePort } from "../../../../cli/ensemble/ports.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";

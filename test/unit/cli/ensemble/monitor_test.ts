@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { ServerFinding } from "../../../../cli/lib/servers/server_report.ts";
+import type { ServerFinding } from "../../../../cli/lib/status/server_report.ts";
 import { Monitor, type MonitorHost } from "../../../../cli/ensemble/monitor.ts";
 import type { ServerProcess } from "../../../../cli/ensemble/server_process.ts";
 

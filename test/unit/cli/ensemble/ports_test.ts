@@ -2,8 +2,8 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
-import { basePortMax } from "../../../../cli/lib/servers/ensemble_limits.ts";
-import { planLayout } from "../../../../cli/lib/servers/layout.ts";
+import { basePortMax } from "../../../../cli/lib/local_ensemble/ensemble_limits.ts";
+import { planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
 import {
   describeBusyPorts,
   findBusyPorts,

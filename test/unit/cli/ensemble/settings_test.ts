@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { planLayout } from "../../../../cli/lib/servers/layout.ts";
+import { planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
 import { checkSettings, parseSettings } from "../../../../cli/ensemble/settings.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 

@@ -1,9 +1,9 @@
 /** The flags that `cli/lib/` reads for several commands, or for `zoon server`. */
 import { expect, test } from "bun:test";
 import { resolve } from "node:path";
-import { setTlsVariables, tlsVariables } from "../../../../cli/lib/kit/connect/tls_flags.ts";
-import { readWorkers } from "../../../../cli/lib/servers/workers.ts";
-import { type PlanFlags, restorePath } from "../../../../cli/lib/subtrees/restore_path.ts";
+import { setTlsVariables, tlsVariables } from "../../../../cli/lib/connect/tls_flags.ts";
+import { readWorkers } from "../../../../cli/lib/server_start/workers.ts";
+import { type PlanFlags, restorePath } from "../../../../cli/lib/subtrees/plans/restore_path.ts";
 import type { ServerConfig } from "../../../../src/config/server_config.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { expectFailure } from "../../../kit/failure.ts";

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
-import { collectConfigSources } from "../../../../cli/lib/server_files/config_sources.ts";
+import { collectConfigSources } from "../../../../cli/lib/server_config/config_sources.ts";
 import { checkStartScript } from "../../../../cli/monitor/upgrade_check/start_script.ts";
 import { generateScript } from "../../../../cli/setup/zk_scripts/script_text.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";

@@ -1,6 +1,6 @@
 /** What `zoon top` computes from two measurements. */
 import { expect, test } from "bun:test";
-import type { ServerEvidence } from "../../../../cli/lib/servers/server_evidence.ts";
+import type { ServerEvidence } from "../../../../cli/lib/status/server_evidence.ts";
 import { computeEnsembleLoad } from "../../../../cli/monitor/top/load.ts";
 
 function evidence(

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { planUpgrade } from "../../../../cli/monitor/upgrade_check/plan.ts";
-import type { ServerEvidence } from "../../../../cli/lib/servers/server_evidence.ts";
-import { readSrvr } from "../../../../cli/lib/servers/server_report.ts";
+import type { ServerEvidence } from "../../../../cli/lib/status/server_evidence.ts";
+import { readSrvr } from "../../../../cli/lib/status/server_report.ts";
 import { formatFullVersion } from "../../../../src/admin/version.ts";
-import { buildDate } from "../../../../src/io/process_info.ts";
+import { buildDate } from "../../../../src/io/process/process_info.ts";
 
 /** A standalone server of this version. */
 function serverBuilt(date: string): ServerEvidence {

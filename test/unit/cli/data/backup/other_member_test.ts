@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { suggestOtherMember } from "../../../../../cli/data/backup/other_member.ts";
-import { findStorage } from "../../../../../cli/lib/server_files/server_storage.ts";
+import { findStorage } from "../../../../../cli/lib/server_data/server_storage.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 
 const directory = makeTempDir();

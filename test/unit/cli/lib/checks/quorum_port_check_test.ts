@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterAll, expect, test } from "bun:test";
 import { checkQuorumPorts } from "../../../../../cli/lib/checks/quorum_port_check.ts";
-import type { ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
+import type { ServerReport } from "../../../../../cli/lib/status/server_report.ts";
 import { freePort } from "../../../../../src/local_ensemble/free_port.ts";
 
 const listeners = [0, 1].map(() => createServer((socket) => socket.resetAndDestroy()).listen(0, "127.0.0.1"));

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { findStandaloneServers } from "../../../../../cli/lib/checks/member_checks.ts";
 import { checkServers } from "../../../../../cli/lib/checks/server_checks.ts";
-import type { ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
-import type { ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
+import type { ServerEvidence } from "../../../../../cli/lib/status/server_evidence.ts";
+import type { ServerReport } from "../../../../../cli/lib/status/server_report.ts";
 
 const members = ["server.1=a:1:2;3", "server.2=b:1:2;3", "server.3=c:1:2;3"];
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { loadCommands } from "../../../../../cli/command_table.ts";
-import { guesses } from "../../../../../cli/lib/kit/flag_guesses.ts";
+import { guesses } from "../../../../../cli/lib/kit/command_line/flag_guesses.ts";
 import { findMisspeltFlag } from "../../../../../src/base/nearest.ts";
 import { run } from "../../_run.ts";
 

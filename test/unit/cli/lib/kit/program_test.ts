@@ -8,7 +8,7 @@ import { defineServerCommand } from "../../../../../cli/server/command.ts";
 import { defineShellCommand } from "../../../../../cli/shell/command.ts";
 import { defineStatusCommand } from "../../../../../cli/monitor/status/command.ts";
 import { defineCompletionCommand } from "../../../../../cli/setup/completion/command.ts";
-import { buildProgram } from "../../../../../cli/lib/kit/program.ts";
+import { buildProgram } from "../../../../../cli/lib/kit/command_line/program.ts";
 import { commandTable } from "../../../../../cli/shell/command_table.ts";
 import { zoonVersion } from "../../../../../src/admin/version.ts";
 import { run } from "../../_run.ts";

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { parseAcl } from "../../../../../cli/lib/kit/text/acl_text.ts";
 import { showAcl } from "../../../../../cli/lib/subtrees/acls.ts";
-import { WriteSizes } from "../../../../../cli/lib/subtrees/write_sizes.ts";
+import { WriteSizes } from "../../../../../cli/lib/subtrees/plans/write_sizes.ts";
 import { pathsIn } from "../../../../kit/pipeline.ts";
 import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
 import { type MemoryClientOptions, MemoryServer } from "../../memory_server.ts";

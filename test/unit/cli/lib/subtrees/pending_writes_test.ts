@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { newZnode, PendingWrites } from "../../../../../cli/lib/subtrees/pending_writes.ts";
+import { newZnode, PendingWrites } from "../../../../../cli/lib/subtrees/plans/pending_writes.ts";
 import type { ZooKeeper } from "../../../../../mod.ts";
 
 const client = { multi: () => ({ create() {}, setData() {}, delete() {} }) } as unknown as ZooKeeper;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { planChanges } from "../../../../../cli/lib/subtrees/plan_changes.ts";
+import { planChanges } from "../../../../../cli/lib/subtrees/plans/plan_changes.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { makeTempDir } from "../../../../kit/temporary.ts";
 import { entryFor, ImportServer, open, saveJson, type Znodes } from "./imports.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import type { Change, Plan } from "../../../../../cli/lib/subtrees/plan.ts";
-import { identifyPlan } from "../../../../../cli/lib/subtrees/plan_id.ts";
+import type { Change, Plan } from "../../../../../cli/lib/subtrees/plans/plan.ts";
+import { identifyPlan } from "../../../../../cli/lib/subtrees/plans/plan_id.ts";
 import { openAcl } from "../../../../../mod.ts";
 
 const identify = (...changes: Change[]) => identifyPlan({ changes, counters: [] } as unknown as Plan);

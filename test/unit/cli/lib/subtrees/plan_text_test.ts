@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { ApplyReport, type Step } from "../../../../../cli/lib/subtrees/plan_text.ts";
+import { ApplyReport, type Step } from "../../../../../cli/lib/subtrees/plans/plan_text.ts";
 
 function report(steps: readonly Step[], withSummary: boolean): string[] {
   const lines: string[] = [];

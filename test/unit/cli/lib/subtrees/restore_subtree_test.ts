@@ -1,12 +1,12 @@
 /** Writes subtrees into a server, as `zoon undelete` and `zoon restore` do. */
 import { expect, test } from "bun:test";
 import { slowTest } from "../../../../kit/quick_run.ts";
-import type { Change } from "../../../../../cli/lib/subtrees/plan.ts";
+import type { Change } from "../../../../../cli/lib/subtrees/plans/plan.ts";
 import {
   applyRestore,
   planRestore,
   type RestoreOptions,
-} from "../../../../../cli/lib/subtrees/restore_subtree.ts";
+} from "../../../../../cli/lib/subtrees/plans/restore_subtree.ts";
 import type { ZnodeContent } from "../../../../../cli/lib/subtrees/subtree.ts";
 import { readSubtree } from "../../../../../cli/lib/subtrees/subtree_copy.ts";
 import { applyTransfer, planTransfer } from "../../../../../cli/lib/subtrees/transfer.ts";

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "bun:test";
 import { loadCommands } from "../../../../../cli/command_table.ts";
-import { buildProgram } from "../../../../../cli/lib/kit/program.ts";
+import { buildProgram } from "../../../../../cli/lib/kit/command_line/program.ts";
 import { readBashLine } from "../../../../../cli/setup/completion/bash_line.ts";
 import { readWords } from "../../../../../cli/setup/completion/read_words.ts";
 import { findExpectedShellWord } from "../../../../../cli/shell/command.ts";

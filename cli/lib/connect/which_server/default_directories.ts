@@ -1,0 +1,17 @@
+/** The directories of a local ensemble that no flag names. */
+import { resolve } from "node:path";
+import { quoteForShell } from "../../kit/text/shell_word.ts";
+
+/** The ensemble directory that `zoon ensemble -- COMMAND` passes to COMMAND. */
+export const ensembleDirFromEnv = process.env.ZOON_ENSEMBLE_DIR || undefined;
+
+export const ensembleDirInCwd = "./zoon-ensemble";
+
+/** A command that starts an ensemble, or deletes its data, uses only this directory or that of its flag. */
+export const ensembleDirWithoutFlag = ensembleDirFromEnv ?? ensembleDirInCwd;
+
+/** @returns The flag for a directory, with a leading space; empty for the default directory. */
+export function formatDataDirFlag(dataDir: string): string {
+  if (resolve(dataDir) === resolve(ensembleDirWithoutFlag)) return "";
+  return ` --data-dir ${quoteForShell(dataDir)}`;
+}

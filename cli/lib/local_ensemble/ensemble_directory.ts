@@ -1,0 +1,211 @@
+/**
+ * The directory of a local ensemble:
+ *
+ *     ensemble.json    servers and ports; marks the directory as an ensemble's
+ *     zoon.pid         process id of the launcher
+ *     control.sock     socket for commands from other terminals
+ *     <id>/zoo.cfg     configuration of a server; its dynamic files are beside it
+ *     <id>/zoon.pid    process id of the server, while it runs
+ *     <id>/zoon.log    log of all runs, the latest at the end
+ *     <id>/data/       myid and version-2, as for Apache's server
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import { decodeLatin1 } from "../../../src/base/bytes.ts";
+import { normalizeToUtf8 } from "../../../src/base/text.ts";
+import { windowsLockName } from "../../../src/io/process/system_lock.ts";
+import { parseProperties } from "../../../src/quorum/properties.ts";
+import { failure } from "../kit/errors.ts";
+import { launcherSocketName } from "../connect/which_server/launcher_socket.ts";
+import { launcherPidName, layoutName } from "../connect/which_server/running_ensemble.ts";
+import { type Layout, layoutSchema, type PlannedServer } from "./layout.ts";
+import { newServerZooCfg, type Setting, withPorts, withSettings } from "./server_zoo_cfg.ts";
+import { writeAtomically } from "../kit/files/replace_file.ts";
+
+/** Files that a killed launcher leaves behind. A directory with nothing else counts as empty. */
+const launcherFiles: readonly string[] = [".zoon.lock", windowsLockName, launcherPidName, launcherSocketName];
+
+/** Absolute paths of a server's files. */
+export interface ServerPaths {
+  readonly home: string;
+  readonly config: string;
+  readonly data: string;
+  readonly pidFile: string;
+  readonly log: string;
+}
+
+export function serverPaths(directory: string, id: number): ServerPaths {
+  const home = resolve(directory, String(id));
+  return {
+    home,
+    config: join(home, "zoo.cfg"),
+    data: join(home, "data"),
+    pidFile: join(home, "zoon.pid"),
+    log: join(home, "zoon.log"),
+  };
+}
+
+/** @returns The file with the launcher's process id. */
+export function launcherPidFile(directory: string): string {
+  return resolve(directory, launcherPidName);
+}
+
+/** @returns The launcher's socket. */
+export function launcherSocketPath(directory: string): string {
+  return resolve(directory, launcherSocketName);
+}
+
+export function isEnsemble(directory: string): boolean {
+  return existsSync(join(directory, layoutName));
+}
+
+/**
+ * Reads which ensemble a directory holds.
+ *
+ * @returns undefined if the directory is empty or missing.
+ * @throws {CliError} If it holds something else, which stays untouched.
+ */
+export function readLayout(directory: string): Layout | undefined {
+  const names = listDirectory(directory);
+  if (names === undefined || names.every((name) => launcherFiles.includes(name))) return undefined;
+  if (!names.includes(layoutName)) {
+    const some = names.slice(0, 3).join(", ") + (names.length > 3 ? ", …" : "");
+    throw failure(
+      `${directory} is not an ensemble directory, and is not empty (${some}): choose another --data-dir`,
+    );
+  }
+  const path = join(directory, layoutName);
+  const layout = layoutSchema.safeParse(readJsonFile(path));
+  if (layout.success) return layout.data;
+  const issue = describeFirstIssue(layout.error.issues);
+  throw failure(`${path} is not in the format that zoon writes (${issue}): choose another --data-dir`);
+}
+
+function listDirectory(directory: string): string[] | undefined {
+  try {
+    // Ignore the metadata files that file managers create in any directory they display.
+    return readdirSync(directory).filter((name) => !/^(?:\.DS_Store|desktop\.ini|Thumbs\.db)$/.test(name));
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT") return undefined;
+    const reason = code === "ENOTDIR" ? "it is not a directory" : message;
+    throw failure(`cannot use ${directory}: ${reason}`);
+  }
+}
+
+function readJsonFile(path: string): unknown {
+  try {
+    return JSON.parse(readFileSync(path, "utf8"));
+  } catch {
+    return undefined;
+  }
+}
+
+function describeFirstIssue(issues: readonly { path: readonly PropertyKey[]; message: string }[]): string {
+  const [{ path, message }] = issues;
+  return path.length === 0 ? "it is not a JSON object" : `${path.map(String).join(".")}: ${message}`;
+}
+
+/** Deletes the servers of an ensemble with their data. Other files in the directory stay. */
+export function wipeEnsemble(directory: string, layout: Layout): void {
+  for (const { id } of layout.nodes) {
+    rmSync(serverPaths(directory, id).home, { recursive: true, force: true });
+  }
+  rmSync(join(directory, layoutName), { force: true });
+}
+
+/**
+ * Writes the files of all servers. In existing files only the given settings change, and the paths if the
+ * directory was moved: edits by hand stay.
+ *
+ * @param before The layout until now, if it had other ports.
+ */
+export function writeEnsemble(
+  directory: string,
+  layout: Layout,
+  settings: readonly Setting[],
+  before: Layout = layout,
+): void {
+  // This file is written first, so that after a crash the next start knows the ensemble and writes the
+  // missing files.
+  writeText(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
+  for (const server of layout.nodes) {
+    const { home, config } = serverPaths(directory, server.id);
+    const planned = previewServerZooCfg(directory, layout, server, settings, before);
+    writeMissingFiles(directory, layout, server, settings);
+    for (const path of listDynamicFiles(home)) rewrite(path, (text) => withPorts(text, before, layout));
+    if (readFileSync(config, "latin1") !== planned) writeText(config, planned);
+  }
+}
+
+/** Gives a server its data directory, myid and zoo.cfg if it lacks them, as when it is new or was wiped. */
+export function writeMissingFiles(
+  directory: string,
+  layout: Layout,
+  server: PlannedServer,
+  settings: readonly Setting[],
+): void {
+  const { config, data } = serverPaths(directory, server.id);
+  mkdirSync(data, { recursive: true });
+  const myid = join(data, "myid");
+  if (!existsSync(myid)) writeText(myid, `${server.id}\n`);
+  if (!existsSync(config)) writeText(config, newServerZooCfg(layout, server, data, settings));
+}
+
+/** @returns The text that {@link writeEnsemble} would write to a server's zoo.cfg. */
+export function previewServerZooCfg(
+  directory: string,
+  layout: Layout,
+  server: PlannedServer,
+  settings: readonly Setting[],
+  before: Layout,
+): string {
+  const { home, config, data } = serverPaths(directory, server.id);
+  if (!existsSync(config)) return newServerZooCfg(layout, server, data, settings);
+  return applyConfigEdits(readConfigText(config), { before, layout, home, data, settings });
+}
+
+interface Edits {
+  readonly before: Layout;
+  readonly layout: Layout;
+  readonly home: string;
+  readonly data: string;
+  readonly settings: readonly Setting[];
+}
+
+function applyConfigEdits(text: string, { before, layout, home, data, settings }: Edits): string {
+  const moved = withSettings(withPorts(text, before, layout), [
+    ["dataDir", data],
+    ...settings,
+  ]);
+  const dynamic = parseProperties(moved).get("dynamicConfigFile")?.value;
+  if (dynamic === undefined) return moved;
+  const here = join(home, basename(dynamic));
+  return existsSync(here) ? withSettings(moved, [["dynamicConfigFile", here]]) : moved;
+}
+
+/** @returns The zoo.cfg.dynamic files, where a reconfiguration stores the server list (QuorumPeerConfig). */
+function listDynamicFiles(home: string): string[] {
+  return readdirSync(home).filter((name) => name.startsWith("zoo.cfg.dynamic")).map((name) =>
+    join(home, name)
+  );
+}
+
+function rewrite(path: string, edit: (text: string) => string): void {
+  const text = readConfigText(path);
+  const edited = edit(text);
+  if (edited !== text) writeText(path, edited);
+}
+
+/**
+ * Reads a file so that it can be edited and written back by {@link writeText} without a change to other
+ * bytes.
+ */
+function readConfigText(path: string): string {
+  return decodeLatin1(normalizeToUtf8(readFileSync(path)));
+}
+
+/** Writes a file atomically, with one byte for each character. */
+function writeText(path: string, text: string): void {
+  writeAtomically(path, Buffer.from(text, "latin1"));
+}

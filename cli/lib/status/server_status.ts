@@ -1,0 +1,75 @@
+/** The state of a server, as `status`, `health` and the console name it. */
+import { describeSickness, getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
+import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
+import { seemsFrozen } from "../connect/four_letter_word.ts";
+import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
+import { type MonitorReport, readMntr } from "./server_report.ts";
+import { formatWaitReason } from "./waiting.ts";
+
+/** @returns `unknown` if the server is not allowed to answer `srvr`. */
+export function stateOf(
+  { problem, report, refused }: ServerEvidence,
+): ServerMode | "looking" | "unknown" | "unreachable" {
+  if (problem !== undefined) return "unreachable";
+  return report?.mode ?? (refused.includes("srvr") ? "unknown" : "looking");
+}
+
+/** @returns Null if the server does not serve, or is not allowed to answer `mntr`. */
+export function readMonitorReport({ report, figures }: ServerEvidence): MonitorReport | null {
+  return report === undefined || figures === undefined ? null : readMntr(figures);
+}
+
+/** @returns A message with the cause of a server's sickness and the remedy. */
+export function explainSickness(sickness: SicknessStatus): string {
+  return `${describeSickness(sickness)}. Next: ${getSicknessRemedy(sickness)}`;
+}
+
+export const frozenRemedy =
+  "check the port, then look on its machine for a stopped process (state T or D in ps), a paused container, " +
+  "an exhausted CPU quota or swapping";
+
+/** @returns Leaders and standalone servers. More than one means that there are several ensembles. */
+export function findLeaders(servers: readonly ServerEvidence[]): readonly ServerEvidence[] {
+  return servers.filter((each) => {
+    const mode = each.report?.mode;
+    return mode === "leader" || mode === "standalone";
+  });
+}
+
+/**
+ * @param all The servers that were asked. Their answers may correct the remedy.
+ * @param leader Another server, which leads.
+ * @returns Why a server serves nobody, or only reads, and the remedy; null if it serves.
+ */
+export function findServerProblem(
+  server: ServerEvidence,
+  all: readonly ServerEvidence[] = [],
+  leader?: ServerEvidence,
+): string | null {
+  const { problem, report, refused } = server;
+  if (problem !== undefined) {
+    const remedy = server.localRemedy ?? (problem.endsWith(seemsFrozen) ? frozenRemedy : undefined);
+    return remedy === undefined ? problem : `${problem}. Next: ${remedy}`;
+  }
+  if (refused.includes("srvr")) {
+    return "runs, but is not allowed to report its state: add srvr to its 4lw.commands.whitelist";
+  }
+  const waiting = explainWaiting(server, all);
+  if (report !== undefined) {
+    return waiting && readMonitorReport(server) ? `serves only reads: ${formatWaitReason(waiting)}` : null;
+  }
+  if (waiting !== undefined) return `runs, but serves no clients: ${formatWaitReason(waiting)}`;
+  const cause = leader === undefined
+    ? "it has no quorum, or is still starting"
+    : `it is not following ${leader.server} yet`;
+  const hint = refused.includes("mntr")
+    ? ". Zoon's servers also report the reason here, if mntr is in their 4lw.commands.whitelist"
+    : "";
+  return `runs, but serves no clients: ${cause}. If that lasts, its log says why${hint}`;
+}
+
+/** True for a follower or observer that serves clients, which it does only while it has a leader. */
+export function isServingLearner(status: ServerEvidence): boolean {
+  const mode = status.report?.mode;
+  return mode === "follower" || mode === "observer";
+}

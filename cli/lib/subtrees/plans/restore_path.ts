@@ -1,0 +1,162 @@
+import type { ZooKeeper } from "../../../../mod.ts";
+import { withChroot } from "../../../../src/client/connection_string.ts";
+import type { DataTree } from "../../../../src/tree/data_tree.ts";
+import { CliError } from "../../kit/errors.ts";
+import { LineOutput, writeErr, writeOut } from "../../kit/output.ts";
+import { getSignalExitCode, interruptedTooLate, Interruption } from "../../kit/process/interruption.ts";
+import { listStopSignals } from "../../kit/process/stop_signals.ts";
+import { formatCount } from "../../kit/text/quantities.ts";
+import { progressLine } from "../../server_data/reading_progress.ts";
+import type { Change, Plan } from "./plan.ts";
+import { formatPlanId, identifyPlan, requireMatchingPlanId } from "./plan_id.ts";
+import { describeDryRun, formatStep, summarizeSteps } from "./plan_text.ts";
+import { applyRestore, checkRestore, planRestore, type RestoreOptions } from "./restore_subtree.ts";
+import { showSteps } from "./show_plan.ts";
+import type { ZnodeContent } from "../subtree.ts";
+import { listZnodes, readZnodeContent } from "../tree_znodes.ts";
+
+/** A subtree to restore. Both paths are without the client's chroot. */
+export interface RestoredPath {
+  /** The connection string of the client. */
+  readonly servers: string;
+  readonly path: string;
+  /** The path to restore to; undefined to use the original path. */
+  readonly to: string | undefined;
+}
+
+/** The flags that `zoon restore` and `zoon undelete` share. */
+export interface PlanFlags {
+  readonly dryRun?: true;
+  readonly plan?: string;
+  readonly showData?: true;
+  readonly json?: true;
+}
+
+/**
+ * Writes a subtree of an earlier tree into an ensemble, and prints each change and a summary. Missing parents
+ * of the old path are restored, too. The parent of a new path must exist.
+ *
+ * @throws {CliError} After the changes before it were printed.
+ */
+export async function restorePath(
+  client: ZooKeeper,
+  tree: DataTree,
+  { servers, path, to }: RestoredPath,
+  rules: Pick<RestoreOptions, "existing" | "deleteOthers">,
+  flags: PlanFlags,
+): Promise<void> {
+  const parents = to === undefined ? await findMissingParents(client, path) : [];
+  const first = parents[0] ?? to ?? path;
+  const subtree = listZnodes(tree, withChroot(client.chroot, path));
+  const znodes = withParents(tree, client.chroot, parents, subtree, (to ?? path).slice(first.length));
+  const { dryRun = false, json } = flags;
+  const output = new LineOutput();
+  if (dryRun) writeErr(`${describeDryRun(servers, client.chroot)}\n`);
+  const plan = await planRestore(client, znodes, first, {
+    ...rules,
+    sourcePath: path,
+    isShown: dryRun && !json,
+    signal: new AbortController().signal,
+    onCompared: (count) => progressLine.update(() => `${formatCount(count, "znode")} compared`),
+  }).finally(() => progressLine.clear());
+  for (const warning of plan.warnings) printNotice(warning);
+  requireMatchingPlanId(flags.plan, () => identifyPlan(plan));
+  if (dryRun) {
+    for (const line of showPlan(plan, flags)) output.print(line);
+    output.end();
+    return await checkRestore(client, plan);
+  }
+  const changes: Change[] = [];
+  await delaySignals(async (interruption) => {
+    await applyRestore(client, plan, {
+      ...interruption.deferInterrupt(),
+      wasReviewed: flags.plan !== undefined,
+      onLoss: printNotice,
+      onAdvanced: (counter) => printNotice(formatStep(counter, "done")),
+      onWritten(written) {
+        for (const change of written) {
+          const { action, path } = change;
+          changes.push(change);
+          if (json) output.print(`${JSON.stringify({ action, path })}\n`);
+          else if (action !== "same") output.print(`${formatStep(change, "done")}\n`);
+        }
+        output.end();
+      },
+    });
+    if (!json) writeOut(`${summarizeSteps(changes, "done")}\n`);
+  });
+}
+
+/** Delays the exit on a signal until `work` has stopped and reported the state that it leaves. */
+async function delaySignals(work: (interruption: Interruption) => Promise<void>): Promise<void> {
+  const interruption = new Interruption(printNotice);
+  const signals = listStopSignals();
+  let received: NodeJS.Signals | undefined;
+  const onSignal = (signal: NodeJS.Signals) => {
+    received ??= signal;
+    interruption.request();
+  };
+  for (const signal of signals) process.on(signal, onSignal);
+  try {
+    await work(interruption);
+    if (received !== undefined) printNotice(interruptedTooLate);
+  } catch (error) {
+    if (received === undefined || !(error instanceof CliError)) throw error;
+    printNotice(error.message);
+  } finally {
+    for (const signal of signals) process.off(signal, onSignal);
+  }
+  if (received === undefined) return;
+  process.kill(process.pid, received);
+  // A signal does not kill the first process of a container.
+  process.exit(getSignalExitCode(received));
+}
+
+function printNotice(sentence: string): void {
+  writeErr(`zoon: ${sentence}\n`);
+}
+
+function* showPlan(plan: Plan, { json, showData }: PlanFlags): Generator<string> {
+  const id = identifyPlan(plan);
+  if (json) {
+    const counters = new Map(plan.counters.map(({ path, from, to }) => [path, { from, to }]));
+    for (const { action, path } of plan.changes) {
+      yield `${JSON.stringify({ action, path, counter: counters.get(path), plan: id })}\n`;
+    }
+    return;
+  }
+  const steps = [...plan.changes, ...plan.counters];
+  yield* showSteps(steps.filter(({ action }) => action !== "same"), {
+    showsData: showData === true,
+    exposed: plan.exposed,
+  });
+  yield `${formatPlanId(id)}\n${summarizeSteps(steps, "planned")}\n`;
+}
+
+/** @returns The znodes above a path that do not exist, the topmost first. */
+async function findMissingParents(client: ZooKeeper, path: string): Promise<string[]> {
+  const parents: string[] = [];
+  for (let slash = path.lastIndexOf("/"); slash > 0; slash = path.lastIndexOf("/", slash - 1)) {
+    const parent = path.slice(0, slash);
+    if (await client.exists(parent) !== null) break;
+    parents.unshift(parent);
+  }
+  return parents;
+}
+
+/** @param place The path of the subtree, relative to the topmost parent. */
+function* withParents(
+  tree: DataTree,
+  chroot: string,
+  parents: readonly string[],
+  subtree: Iterable<ZnodeContent>,
+  place: string,
+): Generator<ZnodeContent> {
+  for (const parent of parents) {
+    const ref = tree.store.findPath(withChroot(chroot, parent));
+    yield readZnodeContent(tree, ref, parent.slice(parents[0].length))!;
+  }
+  for (const znode of subtree) {
+    yield { ...znode, relativePath: place + znode.relativePath };
+  }
+}

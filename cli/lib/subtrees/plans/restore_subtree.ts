@@ -1,0 +1,68 @@
+/**
+ * Writes a subtree of a backup or of an earlier state into a running ensemble.
+ *
+ * It sends the difference as ordinary writes, which are replicated and logged, fire watches and need
+ * permission. If it fails halfway, the same call continues from there.
+ */
+import { NoNodeError, ZkError, type ZooKeeper } from "../../../../mod.ts";
+import { parentPath } from "../../../../src/protocol/path.ts";
+import { failure } from "../../kit/errors.ts";
+import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
+import { describeRefusal, explainApply } from "./explain_apply.ts";
+import { checkPlan, type Plan } from "./plan.ts";
+import { planChanges, type PlanOptions } from "./plan_changes.ts";
+import type { ZnodeContent } from "../subtree.ts";
+
+export interface RestoreOptions
+  extends Pick<PlanOptions, "deleteOthers" | "sourcePath" | "isShown" | "onCompared" | "signal"> {
+  readonly existing: "keep" | "replace";
+}
+
+/**
+ * @param target Path for the first znode. Its parent must exist.
+ * @param znodes Parents before their children.
+ * @throws {CliError} If the server refused a read, or the signal was aborted.
+ */
+export async function planRestore(
+  client: ZooKeeper,
+  znodes: Iterable<ZnodeContent>,
+  target: string,
+  options: RestoreOptions,
+): Promise<Plan> {
+  try {
+    return await planChanges(client, target, [...znodes], { ...options, acls: options.existing });
+  } catch (error) {
+    if (error instanceof NoNodeError && error.op === "create") {
+      throw failure(`${target} cannot be created: its parent ${parentPath(target)} does not exist`);
+    }
+    throw await explainReadError(client, error);
+  }
+}
+
+/** The last step of a dry run. @throws {CliError} If an apply would refuse the plan. */
+export function checkRestore(client: ZooKeeper, plan: Plan): Promise<void> {
+  return checkPlan(client, plan).catch(async (error: unknown) => {
+    throw await explainReadError(client, error);
+  });
+}
+
+/** Writes a planned restore. @throws {CliError} If it fails; the message says what was written. */
+export async function applyRestore(
+  client: ZooKeeper,
+  plan: Plan,
+  options: ApplyOptions & { readonly wasReviewed?: boolean },
+): Promise<void> {
+  try {
+    await applyPlan(client, plan, options);
+  } catch (error) {
+    if (!(error instanceof ApplyError)) throw error;
+    const remedy = "Run the same command again to continue";
+    throw await explainApply(client, error, { remedy, wasReviewed: options.wasReviewed });
+  }
+}
+
+async function explainReadError(client: ZooKeeper, error: unknown): Promise<unknown> {
+  return error instanceof ZkError
+    ? failure(`${await describeRefusal(client, error)}. Nothing was written`)
+    : error;
+}

@@ -1,0 +1,20 @@
+import { expect, test } from "bun:test";
+import { hasSettled, type LocalServerState } from "../../../../../cli/lib/local_ensemble/server_view.ts";
+import { view } from "../../ensemble/_view.ts";
+
+test.each([
+  ["leader follower down", true],
+  ["follower follower down", false],
+  ["leader looking paused", false],
+  ["leader! follower follower", false],
+  ["looking! leader follower", true],
+  ["leader down down", false],
+  ["looking down paused", true],
+  ["standalone", true],
+  ["down", true],
+])("hasSettled of %s, where ! is a cut, is %p", (states, expected) => {
+  const nodes = states.split(" ").map((state, at) =>
+    view(at + 1, state.replace("!", "") as LocalServerState, { isCut: state.endsWith("!") })
+  );
+  expect(hasSettled(nodes)).toBe(expected);
+});
