@@ -18,14 +18,23 @@ export interface ConfigFiles {
   isDirectory?(path: string): boolean;
 }
 
-/** Reads a text file. @returns undefined if it is missing. @throws {ConfigError} If it is unreadable. */
-export function readText(path: string, files: ConfigFiles): string | undefined {
+function readAndDecode<T>(path: string, files: ConfigFiles, decode: (bytes: Uint8Array) => T): T | undefined {
   try {
     const bytes = files.readFile(path);
-    return bytes === undefined ? undefined : normalizeText(decodeApacheText(bytes));
+    return bytes === undefined ? undefined : decode(bytes);
   } catch (error) {
     throw new ConfigError([{ where: path, rule: describeReadError(error) }]);
   }
+}
+
+/** Reads a text file. @returns undefined if it is missing. @throws {ConfigError} If it is unreadable. */
+export function readText(path: string, files: ConfigFiles): string | undefined {
+  return readAndDecode(path, files, (bytes) => normalizeText(decodeApacheText(bytes)));
+}
+
+/** @returns The size of a file, which need not be text; undefined if it is missing. @throws {ConfigError} */
+export function readSize(path: string, files: ConfigFiles): number | undefined {
+  return readAndDecode(path, files, (bytes) => bytes.length);
 }
 
 function describeReadError(error: unknown): string {

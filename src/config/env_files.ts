@@ -1,5 +1,5 @@
 /** Finds the files that Apache's and Debian's start scripts source, such as `java.env`, and reads them. */
-import { type ConfigFiles, readText } from "./config_file.ts";
+import { type ConfigFiles, readSize, readText } from "./config_file.ts";
 import { resolveText, ShellScript } from "./shell_script.ts";
 
 /** Environment variables, by name. */
@@ -64,6 +64,7 @@ function readDirectory(
     new ShellScript({
       getEnvironmentVariable: (name) => name === "ZOOCFGDIR" ? ZOOCFGDIR : variables[name],
       readText: (path) => readText(path, files),
+      readSize: (path) => readSize(path, files),
       isDirectory: (path) => files.isDirectory?.(path) ?? false,
     })
   );

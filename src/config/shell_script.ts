@@ -36,6 +36,7 @@ export interface ShellScriptHost {
   getEnvironmentVariable(name: string): string | undefined;
   /** @returns undefined if there is no such file. @throws If it cannot be read. */
   readText(path: string): string | undefined;
+  readSize(path: string): number | undefined;
   isDirectory(path: string): boolean;
 }
 
@@ -264,8 +265,8 @@ export class ShellScript {
     // Reading a device could block.
     if (second.startsWith("/dev/")) return undefined;
     try {
-      const text = this.#host.readText(second);
-      return first !== "-d" && text !== undefined && (first !== "-s" || text !== "");
+      const size = this.#host.readSize(second);
+      return first !== "-d" && size !== undefined && (first !== "-s" || size > 0);
     } catch {
       return undefined;
     }

@@ -11,7 +11,7 @@ import { MembershipTextError, parseMembershipText } from "../quorum/membership_t
 import { parsePropertiesLeniently } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem, isSecret } from "./config_error.ts";
 import type { ConfigInput, ConfigNotice } from "./config_input.ts";
-import { type ConfigFiles, readEntries, readText } from "./config_file.ts";
+import { type ConfigFiles, readEntries, readSize, readText } from "./config_file.ts";
 import { type ConfigEntry, keepLastEntryPerKey } from "./entries.ts";
 import type { Environment } from "./env_files.ts";
 import { type JavaProperties, resolveJaasPath } from "./jaas.ts";
@@ -177,7 +177,7 @@ function checkEntries(
 /** True if the path is an existing file or data directory. Such a path is accepted even if it looks wrong. */
 function isExistingFileOrDataDir(path: string, sources: ConfigSources): boolean {
   if (sources.isDirectory?.(`${path}/version-2`) === true) return true;
-  return sources.isDirectory?.(path) !== true && readText(path, sources) !== undefined;
+  return sources.isDirectory?.(path) !== true && readSize(path, sources) !== undefined;
 }
 
 /**

@@ -11,7 +11,7 @@ import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { apacheVariables } from "../../../src/config/java_flags.ts";
 import { isWildcard } from "../../../src/quorum/membership.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
-import { normalizeText } from "../../../src/base/text.ts";
+import { decodeLeniently } from "../../../src/base/text.ts";
 import { getClientTls } from "../../lib/connect/client_tls.ts";
 import { sendFourLetterWord, type WordAnswer } from "../../lib/connect/four_letter_word.ts";
 import { readInstalledAddresses } from "../../lib/connect/which_server/installed_addresses.ts";
@@ -121,7 +121,7 @@ function resolvePidFilePath(zooCfg: string): string {
 /** @returns The number in a pid file; undefined if there is no file. @throws If it cannot be read. */
 function readPidFile(path: string): number | undefined {
   try {
-    return Number(normalizeText(readFileSync(path)));
+    return Number(decodeLeniently(readFileSync(path)));
   } catch (error) {
     if (!["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
     return undefined;

@@ -121,3 +121,12 @@ describe("a line of zoo.cfg", () => {
     expect(refusal(withLine(line))).toBe(`zoo.cfg:3: ${line} ${rule}`);
   });
 });
+
+test("a file that is not text counts as existing, for an odd name and for a test in java.env", () => {
+  const files = {
+    "/zk$node.p12": Uint8Array.of(0x30, 0x82, 0, 0),
+    "java.env": "if [ -s '/zk$node.p12' ]; then SERVER_JVMFLAGS=-Dzookeeper.snapCount=7; fi",
+  };
+  const cfg = "clientPort=1\ndataDir=/d\nssl.keyStore.location=/zk$node.p12\n";
+  expect(load({ cfg, files, environment: {} }).config.storage.snapshotEveryTxns).toBe(7);
+});
