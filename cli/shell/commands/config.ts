@@ -9,12 +9,11 @@ import {
   type ZooKeeper,
 } from "../../../mod.ts";
 import { decodeApacheText } from "../../../src/base/text.ts";
-import { readWholeInput } from "../../../src/io/disk/read_input.ts";
 import { findPlaintextMembers, formatPlaintextPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { getClientTls } from "../../lib/connect/client_tls.ts";
 import { explainBadReconfig, extractMemberLines, formatClientConfig } from "../config_text.ts";
-import { defineCommand } from "../shell_command.ts";
+import { defineCommand, type Shell } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
 import { showText } from "../../lib/kit/text/show.ts";
@@ -68,7 +67,7 @@ export const reconfigCommand = defineCommand({
     if (file !== undefined) await shell.peekInput(file);
   },
   async run(call, shell) {
-    const request = await readReconfig(call.flags);
+    const request = await readReconfig(call.flags, shell);
     const { client } = shell;
     const { data, stat } = await client.reconfig(request).catch((error) =>
       throwReconfigError(error, request, client)
@@ -148,18 +147,19 @@ function checkReconfig(flags: ReconfigFlags): void {
 
 async function readReconfig(
   { version, file, members, add, remove }: ReconfigFlags,
+  shell: Shell,
 ): Promise<ReconfigRequest> {
   const fromConfig = version === undefined ? -1 : parseInt(version, 16);
   if (add !== undefined || remove !== undefined) {
     return { joining: add?.toLowerCase(), leaving: remove?.toLowerCase(), fromConfig };
   }
-  const newMembers = file === undefined ? members?.toLowerCase() : await readMembers(file);
+  const newMembers = file === undefined ? members?.toLowerCase() : await readMembers(file, shell);
   return { newMembers, fromConfig };
 }
 
-async function readMembers(file: string): Promise<string> {
+async function readMembers(file: string, shell: Shell): Promise<string> {
   try {
-    return extractMemberLines(decodeApacheText(await readWholeInput(file)));
+    return extractMemberLines(decodeApacheText(await shell.readInput(file)));
   } catch (error) {
     throw wrongUsage(`Error processing ${file}: ${error instanceof Error ? error.message : error}`);
   }

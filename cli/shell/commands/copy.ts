@@ -5,8 +5,6 @@ import { readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts"
 import {
   applyTransfer,
   checkMovePaths,
-  describeSkippedEphemerals,
-  describeSkippedQuotas,
   planTransfer,
   type TransferRequest,
 } from "../../lib/subtrees/transfer.ts";
@@ -80,12 +78,4 @@ export function readWithProgress(client: ZooKeeper, path: string, shell: Shell):
     shell.signal,
     (count) => progress.update(() => `${groupDigits(count)} znodes read`),
   );
-}
-
-export function warnOfSkippedQuotas(root: string, quotas: readonly string[], shell: Shell): void {
-  for (const warning of describeSkippedQuotas(root, quotas)) shell.warn(warning);
-}
-
-export function warnOfSkippedEphemerals(skipped: number, shell: Shell): void {
-  for (const warning of describeSkippedEphemerals(skipped)) shell.warn(warning);
 }

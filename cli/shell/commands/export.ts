@@ -16,10 +16,14 @@ import {
 import { findNumberedParents } from "../../lib/subtrees/sequence_counters.ts";
 import { isHidden, joinSubtreePath, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { dropEphemerals } from "../../lib/subtrees/subtree_copy.ts";
-import { describeHiddenAcl } from "../../lib/subtrees/transfer.ts";
+import {
+  describeHiddenAcl,
+  describeSkippedEphemerals,
+  describeSkippedQuotas,
+} from "../../lib/subtrees/transfer.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { compressedFormats } from "./compressed_files.ts";
-import { readWithProgress, warnOfSkippedEphemerals, warnOfSkippedQuotas } from "./copy.ts";
+import { readWithProgress } from "./copy.ts";
 import { loadPlanId, printDryRunNotice, reportChanges, reviewFlags } from "./plan_report.ts";
 
 const flags = {
@@ -68,8 +72,8 @@ export const exportCommand = defineCommand({
     // Sorted, so that two exports can be compared line by line.
     const nodes = dropEphemerals(all).sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);
     if (nodes.length === 0) throw failure(`${path} is ephemeral and cannot be exported`, { path });
-    warnOfSkippedEphemerals(all.length - nodes.length, shell);
-    warnOfSkippedQuotas(path, await findQuotas(client, path), shell);
+    for (const warning of describeSkippedEphemerals(all.length - nodes.length)) shell.warn(warning);
+    for (const warning of describeSkippedQuotas(path, await findQuotas(client, path))) shell.warn(warning);
     if (isDirectoryOperand(file)) return await exportDirectory(call, nodes, shell);
     // Imported lazily, because its schemas would slow down the start of every command.
     const text = (await import("../../lib/subtrees/subtree_json.ts")).subtreeToJson(path, nodes);
