@@ -1,4 +1,7 @@
 import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
+import { findMember, isWildcard } from "../../../src/quorum/membership.ts";
+import { findNewestTxn, readLogEnd } from "../../../src/storage/recovery/inspect.ts";
 import { getClientTls } from "../../lib/connect/client_tls.ts";
 import { readInstalledAddresses } from "../../lib/connect/which_server/installed_addresses.ts";
 import { readConnectionString } from "../../lib/connect/server_addresses.ts";
@@ -18,6 +21,8 @@ import { isServingLearner, stateOf } from "../../lib/status/server_status.ts";
 import { findConfiguredStorage } from "./other_member.ts";
 
 const answerMaxMs = 5_000;
+/** A member that serves has logged a committed txn after this long, in ms. */
+const logDelayMaxMs = 1_000;
 
 /** When a server whose data may be out of date is refused. Otherwise it gets a warning. */
 export type Refusal = "always" | "if another member serves" | "never";
@@ -51,13 +56,11 @@ export async function checkServing(named: ServerStorage, refusal: Refusal): Prom
       `${text}. Nothing was saved: use ${isUnlogged ? "a voter" : "a server that is serving clients"}`,
     );
   }
-  if (
-    refusal !== "never" && ownByName !== undefined && !isSetAside(storage) &&
-    (isUnlogged || !isServing(status))
-  ) {
+  const mayRefuse = refusal !== "never" && ownByName !== undefined && !isSetAside(storage);
+  if (mayRefuse && (isUnlogged || !isServing(status))) {
     const others = await Promise.all(all.split(",").filter((each) => each !== ownByName).map(ask));
     const other = others.find((each) => each.report?.mode === "leader") ?? others.find(isServing);
-    if (other !== undefined) {
+    if (other !== undefined && !(status?.problem && await keepsUpWithoutName(storage, other))) {
       throw failure(
         `${text}. Nothing was saved: save the data of ${other.server}, which serves clients. ` +
           "To save this server's data anyway, add --at now",
@@ -65,6 +68,14 @@ export async function checkServing(named: ServerStorage, refusal: Refusal): Prom
     }
   }
   writeErr(`zoon: warning: ${text}${isUnlogged ? ". Use a voter" : ""}\n`);
+}
+
+/** Another container cannot ask a member with 0.0.0.0 in its own line, but can read its log. */
+async function keepsUpWithoutName({ config, dirs }: ServerStorage, other: ServerEvidence): Promise<boolean> {
+  const member = config.ensemble && findMember(config.ensemble.membership, config.serverId!);
+  if (member === undefined || !isWildcard(member.addresses[0].host)) return false;
+  await Bun.sleep(logDelayMaxMs);
+  return readLogEnd(nodeDisk, dirs).zxid >= findNewestTxn([Number(other.report!.zxid)]);
 }
 
 function isServing(status: ServerEvidence | undefined): boolean {

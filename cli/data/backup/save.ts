@@ -8,6 +8,7 @@ import type { CredentialFlags } from "../../lib/connect/client_flags.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { isNow, loadMoment } from "../../lib/server_data/look_back/load_moment.ts";
+import { chooseMemberDataDir } from "../../lib/server_data/look_back/target_data.ts";
 import { explainStorageError } from "../../lib/server_data/storage_failure.ts";
 import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
 import { type LoadedServer, loadServer } from "./load_server.ts";
@@ -48,7 +49,7 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
       const { zxid, znodes } = server === undefined
         ? await saveTree(
           at === undefined || isNow(at)
-            ? await loadServer(words[0], refusal)
+            ? await loadServer(at === undefined ? words[0] : chooseMemberDataDir(words[0]), refusal)
             : { tree: await loadMoment(words[0], at, "write"), cursor: null },
           file,
         )

@@ -1,6 +1,6 @@
 import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
 import { type Deletion, findLastDeletion } from "../server_data/look_back/deletion.ts";
-import type { PastFiles } from "../server_data/look_back/past.ts";
+import { type PastFiles, requireNewestLog } from "../server_data/look_back/past.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { explainStorageErrors, loadZxid } from "../server_data/look_back/load_moment.ts";
@@ -22,6 +22,7 @@ export function loadTreeBeforeDeletion(
   const { disk, dirs } = files;
   const deletion = explainStorageErrors(files, () => findLastDeletion({ disk, directory: dirs.logs, path }));
   if (deletion === null) return null;
+  explainStorageErrors(files, () => requireNewestLog(files));
   if (deletion.isEnd) throw ephemeralError(path);
   const before = formatZxidBefore(deletion.firstZxid);
   const tree = loadZxid(files, deletion.firstZxid - 1, `zxid ${before}`);

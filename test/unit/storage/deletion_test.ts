@@ -69,3 +69,16 @@ test("a later delete is noted if a client deleted a persistent znode that is sti
   expect(findLastDeletion({ disk, directory: dirs.logs, path: "/a" })?.deletedLater)
     .toEqual(new Map([["/a/x", 10]]));
 });
+
+test("a deletion ends with its root, also if another session creates the subtree again at once", () => {
+  const other = { session: 2n };
+  const twice = [
+    remove("/a/x"),
+    remove("/a"),
+    [create("/a"), other],
+    [create("/a/x"), other],
+    remove("/a/x"),
+    remove("/a"),
+  ] as const;
+  expect(deletionOf("/a", twice)).toEqual([5, 6]);
+});

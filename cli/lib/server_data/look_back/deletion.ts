@@ -46,7 +46,7 @@ export function findLastDeletion(search: Omit<HistorySearch, "below">): Deletion
     }
     // A multi that also writes cannot be the start of a deletion: restoring the state before it would lose
     // those writes.
-    if (zxid === lastOtherZxid && path !== search.path) continue;
+    const isBesideWrite = zxid === lastOtherZxid && path !== search.path;
     // The end of a session deletes ephemerals, and counts as a deletion of its own.
     const isEnd = "paths" in txn;
     let run = begun.get(session);
@@ -54,11 +54,15 @@ export function findLastDeletion(search: Omit<HistorySearch, "below">): Deletion
       run = { firstZxid: zxid, lastMs: timeMs };
     }
     run.lastMs = timeMs;
-    if (!isEnd) begun.set(session, run);
+    if (!isEnd && !isBesideWrite) begun.set(session, run);
     const { firstZxid } = run;
-    if (path === search.path) found = { firstZxid, zxid, timeMs, session, isEnd, deletedLater: new Map() };
-    // The server itself deletes containers and TTL znodes, without a session.
-    else if (!wasEphemeral && session !== noSession) found?.deletedLater.set(path, firstZxid);
+    if (path === search.path) {
+      found = { firstZxid, zxid, timeMs, session, isEnd, deletedLater: new Map() };
+      begun.clear();
+    } else if (!wasEphemeral && session !== noSession) {
+      // The server itself deletes containers and TTL znodes, without a session.
+      found?.deletedLater.set(path, firstZxid);
+    }
   }
   return found;
 }

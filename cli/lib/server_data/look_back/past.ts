@@ -106,6 +106,11 @@ export function findZxidAtTime({ disk, dirs }: PastFiles, timeMs: number): Zxid 
   return zxid;
 }
 
+/** @throws {MissingTxnsError} If the newest log seems to be deleted. */
+export function requireNewestLog(files: PastFiles): void {
+  requireTxnsUpTo(findRecordedZxid(files), findNewestMoment(files)?.zxid ?? 0, files.dirs);
+}
+
 /**
  * Call it before the logs are read, since a running server keeps writing.
  * @returns The newest txn that the name of a file, or one of the small files, proves that the server had.

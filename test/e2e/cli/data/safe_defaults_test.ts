@@ -1,8 +1,9 @@
 /** By default, the tools for data give no old state as the newest, and delete no more than they should. */
 import { describe, expect, test } from "bun:test";
-import { cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../../mod.ts";
+import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import { alike, createEnsemble } from "../../../kit/ensemble.ts";
 import { startServer } from "../../../kit/server.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
@@ -80,6 +81,38 @@ test("a time after the end of the logs is refused only if the newest log is miss
   expect((await at("0x3")).out).toBe("1\n");
 });
 
+test("undelete refuses if the newest log is missing, since that may have a later deletion", async () => {
+  const dataDir = makeTempDir();
+  for (const value of ["old", "new"]) {
+    await using server = await startServer({ dataDir });
+    await shell(server.address, `create /app ${value}; delete /app`);
+    await server.stop();
+  }
+  rmSync(join(dataDir, "version-2", list(dataDir, "log").at(-1)!));
+  await using other = await startServer();
+  expect(await runZoon(["undelete", "/app", "-s", other.address, "--data-dir", dataDir]))
+    .toMatchObject({ code: 1, err: expect.stringContaining("lack the txns after") });
+});
+
+test.if(process.platform === "linux")(
+  "backup save asks a member by its name in server.N, if nobody answers on loopback",
+  async () => {
+    const otherLoopback = "127.0.0.2";
+    await using server = await startServer({ cfg: { clientPortAddress: otherLoopback } });
+    const zooCfg = join(makeTempDir(), "zoo.cfg");
+    writeFileSync(join(server.dataDir, "myid"), "1");
+    writeFileSync(
+      zooCfg,
+      `dataDir=${server.dataDir}\ninitLimit=5\nsyncLimit=5\nclientPort=${server.port}\n` +
+        `server.1=${otherLoopback}:1888:1999\nserver.2=127.0.0.1:2888:2999\n`,
+    );
+    expect(await runZoon(["backup", "save", "--require-serving", zooCfg, "by-name"])).toMatchObject({
+      code: 0,
+      err: "",
+    });
+  },
+);
+
 test("backup save refuses a member that does not serve, as long as another member does", async () => {
   await using ensemble = await createEnsemble(alike("zoon"));
   for (const member of ensemble.members) member.start();
@@ -95,10 +128,19 @@ test("backup save refuses a member that does not serve, as long as another membe
   writeFileSync(zooCfg, [`dataDir=${stopped.dataDir}`, "initLimit=5", "syncLimit=5", ...lines].join("\n"));
   expect(await save(zooCfg)).toMatchObject({ code: 0, err: "" });
 
+  // A job in another container finds nobody at this port on loopback.
+  const withoutName = join(makeTempDir(), "zoo.cfg");
+  writeFileSync(
+    withoutName,
+    readFileSync(zooCfg, "utf8").replace(lines[0], `server.1=0.0.0.0:1888:1999;${await freePort()}`),
+  );
+  expect(await save(withoutName)).toMatchObject({ code: 0 });
+
   await stopped.stop();
   await until("another member serves", async () => (await shell(others[0].address, "set /a 1")).code === 0);
   const refusal = { code: 1, err: expect.stringMatching(/is not running.*Nothing was saved.*add --at now/) };
   expect(await save(zooCfg)).toMatchObject(refusal);
+  expect(await save(withoutName)).toMatchObject(refusal);
   expect(await runZoon(["backup", "save", stopped.dataDir, "backup"], { env: { ZOOCFG: zooCfg } }))
     .toMatchObject(refusal);
   const warning = { code: 0, err: expect.stringContaining("may be out of date") };
