@@ -16,6 +16,8 @@
  * Data is text if it is UTF-8, else base64. A znode without `data` has null data. A znode without `acl` is
  * open to everybody. A container has `"container": true`, and a TTL znode has `ttlMs`.
  *
+ * `path` is as the session saw it. If it is the root of a chroot, `chroot` tells it from the server's root.
+ *
  * `sequence` is the number of the next sequential child. It is written where the file has sequential
  * children, and it is higher than their number. Without it, the names of the children tell the number.
  */
@@ -76,6 +78,7 @@ const fileSchema = z.strictObject({
   format: z.literal(format, `it must be "${format}"`),
   version: z.literal(version, `this zoon reads only version ${version}`),
   path: z.string("it must be a string"),
+  chroot: z.optional(z.string("it must be a string")),
   znode: z.unknown(),
 }, "the file must contain an object");
 
@@ -86,7 +89,7 @@ type JsonZnode = z.infer<typeof znodeSchema>;
  * @returns The subtree as indented JSON.
  * @throws {CliError} If `import` would refuse the JSON for its size.
  */
-export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): string {
+export function subtreeToJson(path: string, nodes: readonly ZnodeContent[], chroot = ""): string {
   const made = new Map<string, JsonZnode>();
   const numbered = findNumberedParents(nodes);
   for (const { relativePath, data, acl, kind, sequence } of nodes) {
@@ -107,7 +110,11 @@ export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): str
       (parent.children ??= Object.create(null))[relativePath.slice(slash + 1)] = znode;
     }
   }
-  const text = JSON.stringify({ format, version, path, znode: made.get("") }, null, 2);
+  const text = JSON.stringify(
+    { format, version, path, ...(path === "/" && chroot ? { chroot } : {}), znode: made.get("") },
+    null,
+    2,
+  );
   if (Buffer.byteLength(text) < inputBytesMax.export) return text;
   const mebibytes = inputBytesMax.export / 2 ** 20;
   throw failure(
@@ -147,12 +154,12 @@ export function isJsonFile(path: string): boolean {
  */
 export function subtreeFromJson(
   bytes: Uint8Array,
-): { readonly path: string; readonly znodes: ZnodeContent[] } {
+): { readonly path: string; readonly chroot?: string; readonly znodes: ZnodeContent[] } {
   let text = "";
   try {
     text = decodeText(bytes);
-    const { path, znode } = parseWithSchema(fileSchema, parseJson(text, 2 * levelsMax + 3), null);
-    return { path, znodes: readZnodes(znode) };
+    const { path, chroot, znode } = parseWithSchema(fileSchema, parseJson(text, 2 * levelsMax + 3), null);
+    return { path, chroot, znodes: readZnodes(znode) };
   } catch (error) {
     if (error instanceof EncodingError) throw wrongUsage(`The JSON cannot be read: ${error.message}`);
     if (error instanceof DepthError) {

@@ -76,7 +76,8 @@ export const exportCommand = defineCommand({
     for (const warning of describeSkippedQuotas(path, await findQuotas(client, path))) shell.warn(warning);
     if (isDirectoryOperand(file)) return await exportDirectory(call, nodes, shell);
     // Imported lazily, because its schemas would slow down the start of every command.
-    const text = (await import("../../lib/subtrees/subtree_json.ts")).subtreeToJson(path, nodes);
+    const { subtreeToJson } = await import("../../lib/subtrees/subtree_json.ts");
+    const text = subtreeToJson(path, nodes, client.chroot);
     const incomplete = describeHiddenAcl(path, nodes) ?? undefined;
     if (file === "" || file === "-") return { text, json: () => JSON.parse(text), incomplete };
     try {

@@ -55,6 +55,7 @@ interface Source {
   readonly znodes: readonly ZnodeContent[];
   /** The path that was exported. A directory has none. */
   readonly path?: string;
+  readonly chroot?: string;
   readonly isDirectory: boolean;
 }
 
@@ -206,7 +207,7 @@ function planAgainstTarget(
     acls: source.isDirectory || noAcls ? "inherit" : acls ? "replace" : "compare",
     deleteOthers: call.flags.delete,
     isDirectory: source.isDirectory,
-    sourcePath: source.path,
+    sourcePath: source.path && withChroot(source.chroot ?? "", source.path),
     refusesLockout: true,
     signal: shell.signal,
     onCompared: (count) => progress.update(() => `${formatCount(count, "znode")} compared`),

@@ -12,7 +12,7 @@ import { forEachPipelined, walkRequestsMax } from "../subtree.ts";
 
 /** Why everybody can read the data of a znode, and the remedy. */
 export const exposures = {
-  keptAcl: "they keep their open ACL; --acls applies the source's ACL",
+  keptAcl: "they keep their open ACL; protect them with setAcl",
   belowProtected: 'the source gives them no "acl", and ACLs are not inherited; add one, ' +
     "or use --no-acls, which gives them their parent's ACL",
   noAcl:
@@ -22,16 +22,20 @@ export const exposures = {
 
 export type Exposure = keyof typeof exposures;
 
-/** The exposures that an import refuses unless a flag says what to do with ACLs, and how to accept each. */
-const refusedExposures = [["keptAcl", "--no-acls"], ["belowProtected", "-f --acls"]] as const;
-
-export function findExposureRefusal(exposed: ReadonlyMap<string, Exposure>): CliError | undefined {
-  for (const [kind, flags] of refusedExposures) {
+/** Finds the exposures that an import refuses unless a flag says what to do with ACLs. */
+export function findExposureRefusal(
+  exposed: ReadonlyMap<string, Exposure>,
+  changes: readonly Change[],
+): CliError | undefined {
+  // `--acls` could open other znodes, unless all existing ones have the source's ACL, as after an interruption.
+  const orFlag = changes.some(({ action }) => action === "keepAcl") ? "" : ", or add -f --acls";
+  const asOpen = `give them "acl": ["world:anyone:cdrwa"] in the JSON${orFlag}`;
+  for (const [kind, advice] of [["keptAcl", "add --no-acls"], ["belowProtected", asOpen]] as const) {
     const paths = [...exposed.keys()].filter((path) => exposed.get(path) === kind);
     if (paths.length === 0) continue;
     return failure(
       `Nothing was written: everybody could read the data of these znodes, since ${exposures[kind]}: ` +
-        `${formatShortList(paths)}\nIf that data is no secret, add ${flags}`,
+        `${formatShortList(paths)}\nIf that data is no secret, ${advice}`,
       { path: paths[0] },
     );
   }

@@ -136,7 +136,7 @@ class Planner {
     if (acls === "inherit") changes = await this.#inheritAcls(changes);
     const { counters, warnings } = planCounters(sources, changes, this.#foundParents);
     const exposed = await findExposedZnodes(sources, changes, (path) => this.#peekAcl(path), signal);
-    if (acls === "compare") refusal ??= findExposureRefusal(exposed);
+    if (acls === "compare") refusal ??= findExposureRefusal(exposed, changes);
     return await completePlan(this.#client, {
       changes,
       counters,

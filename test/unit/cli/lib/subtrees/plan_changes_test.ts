@@ -1,6 +1,6 @@
 /** What an import plans, refuses and says. */
 import { describe, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { planChanges } from "../../../../../cli/lib/subtrees/plans/plan_changes.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
@@ -129,6 +129,18 @@ describe("--delete at the root", () => {
     expect([code, server.read()]).toEqual([0, { "/a": ["1"] }]);
   });
 
+  test("refuses an export of the root of a chroot, which a chroot takes", async () => {
+    const server = await new ImportServer().plant(before);
+    const file = join(makeTempDir(), "shop.json");
+    await server.run(`export / ${file}`, { chroot: "/shop" });
+    // `zoon diff FILE HOST/shop` reads this path through the chroot.
+    expect(await Bun.file(file).json()).toMatchObject({ path: "/", chroot: "/shop" });
+    const line = `import -f --delete / ${file}`;
+    expect(await server.run(line)).toMatchObject({ code: 2, err: expect.stringContaining("copy of /shop,") });
+    expect((await server.run(`create /new\n${line}`, { chroot: "/shop" })).code).toBe(0);
+    expect(server.read()).toEqual(before);
+  });
+
   test("takes any source at the root of a chroot", async () => {
     const server = await new ImportServer().plant(before);
     expect((await server.run(`import -f --delete / ${saveDirectory("b")}`, { chroot: "/shop" })).code).toBe(
@@ -154,6 +166,17 @@ describe("export --delete into a directory that shares no name with the subtree"
         err: expect.stringContaining("shares no name with /app"),
         files: ["README", "src"],
       });
+  });
+
+  test("says how to replace the items of a queue that have children", async () => {
+    const server = await new ImportServer().plant({ "/q": [""], "/q/item-2": [""], "/q/item-2/a": ["2"] });
+    const directory = makeTempDir();
+    await Bun.write(join(directory, "item-1/a"), "1");
+    const line = `export --delete /q ${directory}`;
+    rmSync(/to delete (\S+)\. .* delete those first/.exec((await server.run(line)).err)![1], {
+      recursive: true,
+    });
+    expect([(await server.run(line)).code, readdirSync(directory)]).toEqual([0, ["item-2"]]);
   });
 
   test("replaces the items of a queue", async () => {
@@ -249,8 +272,40 @@ describe("data that everybody will be able to read", () => {
       expect(out + err).not.toContain(pw);
     }
     const { err } = await server.run(line, asCi);
-    expect((await server.run(`${line} ${/no secret, add (.*)/.exec(err)![1]}`, asCi)).code).toBe(0);
+    expect((await server.run(`${line} ${/no secret, .*add (.*)/.exec(err)![1]}`, asCi)).code).toBe(0);
     expect(server.read()[path]).toEqual([pw]);
+  });
+
+  describe("beside protected znodes that have no ACL in the JSON", () => {
+    const planted: Znodes = { "/p": ["", ci], "/p/db": [pw, ci], "/p/key": ["old"] };
+    const makeLine = (more: Znodes) => `import -f /p ${saveJson({ "/p": [""], "/p/db": [pw], ...more })}`;
+    const [below, kept] = [makeLine({ "/p/motd": ["hi"] }), makeLine({ "/p/key": ["new", ci] })];
+
+    test.each<[string, string, string, Znodes]>([
+      [`"acl": ["${open}"]`, below, makeLine({ "/p/motd": ["hi", open] }), { "/p/motd": ["hi"] }],
+      ["add one", below, makeLine({ "/p/motd": ["hi", ci] }), { "/p/motd": ["hi", ci] }],
+      ["use --no-acls", below, `${below} --no-acls`, { "/p/motd": ["hi", ci] }],
+      ["with setAcl", kept, `setAcl /p/key ${ci}\n${kept}`, { "/p/key": ["new", ci] }],
+      ["add --no-acls", kept, `${kept} --no-acls`, { "/p/key": ["new"] }],
+    ])("the advice %s opens none of them", async (advice, line, advised, written) => {
+      const server = await new ImportServer().plant(planted);
+      const refusal = /^Nothing was written.*/ms.exec((await server.run(line, asCi)).err)![0];
+      expect(refusal).toContain(advice);
+      expect(refusal).not.toContain(" --acls");
+      expect([(await server.run(advised, asCi)).code, server.read()]).toEqual([0, {
+        ...planted,
+        ...written,
+      }]);
+    });
+  });
+
+  test("is completed by the advised flags, if an import of an export has stopped halfway", async () => {
+    const half: Znodes = { "/p": ["", ci], "/p/db": [pw, ci] };
+    const whole: Znodes = { ...half, "/p/motd": ["hi"] };
+    const server = await new ImportServer().plant(half);
+    const line = `import -f /p ${saveJson(whole)}`;
+    expect((await server.run(line, asCi)).err).toEndWith("or add -f --acls\n");
+    expect([(await server.run(`${line} -f --acls`, asCi)).code, server.read()]).toEqual([0, whole]);
   });
 
   test.each<[string, Znodes]>([
