@@ -1,4 +1,5 @@
 /** Flags and operands that several commands share, and the readers of their values. */
+import { isStdinName } from "../../src/io/disk/read_input.ts";
 import type { Json } from "../lib/kit/text/json.ts";
 import type { FlagSpec, FlagTable } from "./shell_command.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
@@ -52,7 +53,7 @@ export const dataFlags = {
 
 /** True for a name of standard input, or of a pipe such as bash's `<(command)`. */
 export function isStreamName(file: string): boolean {
-  return /^(?:-$|\/dev\/(?:stdin|fd\/)|\/proc\/self\/fd\/)/.test(file);
+  return isStdinName(file) || /^\/(?:dev|proc\/self)\/fd\//.test(file);
 }
 
 /** @throws {CliError} */

@@ -7,7 +7,7 @@ import {
 } from "../lib/kit/command_line/value_warnings.ts";
 import { decodeBase64 } from "./operands.ts";
 import { findPathWarnings, notAPattern, refuseEmptyVariable, resolvePath } from "./place.ts";
-import { asText, findWordMistake, type WordRole } from "./script/word_mistakes.ts";
+import { adviseOnDollar, asText, findWordMistake, type WordRole } from "./script/word_mistakes.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
 import { quoteWord, Word } from "./words.ts";
 
@@ -477,7 +477,7 @@ function refuseTabAfterPath(command: ShellCommand, words: readonly Word[], opera
 }
 
 const secretMistake = "a word that may be a password has a variable that is not set, or a character that " +
-  `bash would act on. Set the variable with --var, or ${asText}`;
+  "bash would act on. Set the variable with --var, or ";
 
 /** Refuses a line with a word that bash would read differently. @throws {CliError} */
 function refuseMisreadWords(
@@ -495,14 +495,15 @@ function refuseMisreadWords(
   for (const word of words) {
     const { source } = word;
     const role = roles.get(source) ?? "other";
-    const mistake = acceptsMissing && role === "path" && source.unquoted.includes("*")
-      ? `${notAPattern}; if this is intended, ${asText}`
+    const mistake = acceptsMissing && role === "path" && (source.quoted + source.unquoted).includes("*")
+      ? `${notAPattern}; if this is intended, write \\x2a for it, or ${asText}`
       : findWordMistake(source, role, names);
     if (mistake === undefined) continue;
     const isSecret = command.secret === true || word.hasPassword;
-    throw Object.assign(wrongUsage(`This line was not run: ${isSecret ? secretMistake : mistake}`), {
-      quotingAdvice: asText,
-    });
+    const shown = isSecret
+      ? secretMistake + (mistake.includes("\\x24") ? adviseOnDollar(source) : asText)
+      : mistake;
+    throw Object.assign(wrongUsage(`This line was not run: ${shown}`), { quotingAdvice: asText });
   }
 }
 

@@ -19,6 +19,9 @@ export function resolvePath(word: Word, place: string | null, sequential = false
   // A variable whose value is not known yet may hold an absolute path.
   const mayBeAbsolute = source.uses[0]?.isFirst === true && source.uses[0].value.isPending === true;
   const text = mayBeAbsolute ? word.text.replace(/^\/?/, "/") : word.text;
+  if (place === null && word.hasPassword && !text.startsWith("/")) {
+    throw wrongUsage('A path begins with "/", and comes before the ACL', "Path must start with / character");
+  }
   if (place === null || text === "") return checkPath(text, sequential);
   let rest = hasValue || sequential ? text : text.replace(/(?<=[^/])\/$/, "");
   if (rest.startsWith("/")) return checkPath(rest, sequential);

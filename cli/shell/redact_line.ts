@@ -21,7 +21,9 @@ export function redactLine(commands: readonly ShellCommand[], line: string, leve
     command.operands.some(({ kind }) => kind === "data");
   const isHidden = (word: Word, at: number) => {
     // Only the scheme of `addauth` is shown.
-    if (command?.secret) return word !== first || second === undefined || mayBeLogin(word);
+    if (command?.secret) {
+      return word !== first || (second === undefined && level !== "logins") || mayBeLogin(word);
+    }
     if (level === "logins") return false;
     // An unknown command may be a misspelt `addauth`.
     if (command === null && mayBeLogin(word)) return true;

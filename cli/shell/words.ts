@@ -69,7 +69,7 @@ export type Lookup = (name: string, field: string | undefined) => Replacement | 
 
 /** Matches an ACL entry in which more than a hash and the permissions follows the user. */
 const aclWithPassword =
-  /(?:^|,)(?:auth|digest|sasl):[^:,]*:(?!(?:[\w+/]{27}=|[\w+/]{43}=)?:?[cdrwa]*(?:,|$))/i;
+  /(?:^|[,\s])(?:auth|digest|sasl):[^:,]*:(?!(?:[\w+/]{27}=|[\w+/]{43}=)?:?[cdrwa]*(?:,|$))/i;
 
 export class Word {
   /** The word as text; bytes are read as UTF-8. */
@@ -177,13 +177,14 @@ const needsEscape = /\\(?![a-wyzA-Z0-9])|[$`;&|<>"'{*\r\n]|^[-#~=]/g;
 export function quoteWord(text: string, quote: SplitLine["openQuote"] = null): string {
   if (quote === "'" && !text.includes("'")) return `'${text}`;
   const escape = (char: string) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`;
-  if (quote !== null) return `"${text.replace(/["\\]/g, "\\$&").replace(/[$`\r\n]/g, escape)}`;
+  if (quote !== null) return `"${text.replace(/["\\]/g, "\\$&").replace(/[$`*\r\n]/g, escape)}`;
   return text.replace(needsEscape, escape).replace(/[ \t]/g, "\\$&");
 }
 
-/** True for a `\xNN` that {@linkcode quoteWord} writes. */
-export function isEscapedByTab(escape: string): boolean {
-  return quoteWord(String.fromCharCode(parseInt(escape.slice(2), 16))) === escape;
+/** True if {@linkcode quoteWord} would write the `\xNN` at this offset of a word. */
+export function isEscapedByTab(typed: string, at: number): boolean {
+  const char = String.fromCharCode(parseInt(typed.slice(at + 2, at + 4), 16));
+  return quoteWord((at > 0 ? "a" : "") + char + typed.charAt(at + 4)).includes(typed.slice(at, at + 4));
 }
 
 const blanks = /[ \t]*/y;

@@ -18,7 +18,9 @@ export const addAuthCommand = defineCommand({
   secret: true,
   async run(call, shell) {
     const scheme = call.text(0);
-    if (scheme.includes(":")) {
+    // A single word may be a password, which the error about an unknown scheme would show.
+    const isLone = call.operands.length === 1 && !shell.isZkCli && !/^(?:digest|ip|x509|sasl)$/.test(scheme);
+    if (scheme.includes(":") || isLone) {
       throw failure("addauth takes the scheme first: addauth digest user:password", {
         code: "AUTHFAILED",
         sentence: "KeeperErrorCode = AuthFailed",

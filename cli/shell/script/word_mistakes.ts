@@ -18,17 +18,25 @@ export type WordRole = "path" | "file" | "other";
 
 export const asText = "put the word in single quotes";
 
+/** Single quotes cannot hold an apostrophe, and they would turn escapes and variables into text. */
+export function adviseOnDollar({ quoted, unquoted, uses }: Source): string {
+  const fitsSingleQuotes = uses.length === 0 && !/'|\\[^$]/.test(quoted) && !/'|\\[ x]/.test(unquoted);
+  return fitsSingleQuotes ? asText : "write \\x24 in place of $ or \\$, and \\x60 in place of ` or \\`";
+}
+
 export function describeOperator(operator: string): string {
   return `${operator} is not an operator here: a line has one command, and no redirection`;
 }
 
-/** Matches the operator in `&&`, `>file`, `2>&1`, `<file` and `1;`, but not in `>=1`, `<a>` or `a=1;b=2;`. */
-export const operator = /^[;&|<>]+$|^(?:\d*|&)>(?!=)|^\d*<(?!=|[^>]*>)|;$(?<!;.*;)|&$(?<!&.*&)/s;
+/** Matches the operator in `&&`, `>file`, `2>&1`, `<file`, `|cat` and `1;`, not in `>=1`, `<a>` or `a;b;`. */
+export const operator =
+  /^[;&|<>]+$|^[;&|]+(?=[A-Za-z])|^(?:\d*|&)>(?!=)|^\d*<(?!=|[^>]*>)|;$(?<!;.*;)|&$(?<!&.*&)/s;
 
 const explainOperator = (found: string) => `${describeOperator(found)}; if it is data, ${asText}`;
 const explainQuote = (found: string) =>
   `the ${found} inside a word would stay; put quotes around the whole word`;
-const explainBackslash = (found: string) => `the \\ of ${found} would stay; to write this text, ${asText}`;
+const explainBackslash = (found: string, advice = asText) =>
+  `the \\ of ${found} would stay; to write this text, ${advice}`;
 const explainPattern = (found: string) =>
   `${found} is not expanded here; if it is part of the name, ${asText}`;
 
@@ -51,6 +59,8 @@ const otherRules: readonly Rule[] = [
 const pathRules: readonly Rule[] = [
   ...otherRules,
   [/;|&&|\|\|/, explainOperator],
+  [/^[^<]*?(?<![-=])>(?!=)/, () => explainOperator(">")],
+  [/\\[()]/, explainBackslash],
   // A single apostrophe is part of a name, as in /users/O'Brien.
   [/"|(?<=\/)'|'(?=.*')/s, explainQuote],
   [/\{(?=[^{}]*(?:,|\.\.))[^{}]*\}/, explainPattern],
@@ -62,13 +72,16 @@ const rulesByRole: Readonly<Record<WordRole, readonly Rule[]>> = {
   file: [...pathRules, [/^~(?=[\w.-]*\/|$)/, explainPattern]],
 };
 
+/** Matches up to the first quote in `$host:"$port"`, but not in `$key="v"` or `$name's`. */
+const quoteAfterVariable: Rule = [/^[^"']*(?<!=)(?:"|'(?=.*'))/s, (found) => explainQuote(found.at(-1)!)];
+
 /** Most words have none of the characters that the rules look for. */
 const special = /[$`\\"';|&<>{~]/;
 /** Matches a variable, or else an expansion that only bash has. */
 const expansions = new RegExp(`${variables.source}|\\$[{\\d(@*#?$!-]|\``, "g");
 /** Matches a key such as `"$ref":`, also with escaped quotes. */
 const jsonKey = /"\$[A-Za-z_][\w.-]*(?=\\?"\s*:)/g;
-const quotedJson = /^[[{](?:[[{\s]|\\[nrt])*\\"/;
+const quotedJson = /^[[{](?:[[{\s\d.,-]|[\]}]+,|true|false|null|\\[nrt])*\\"/;
 
 /**
  * @param names The names of the variables that are set.
@@ -76,27 +89,31 @@ const quotedJson = /^[[{](?:[[{\s]|\\[nrt])*\\"/;
  */
 export function findWordMistake(source: Source, role: WordRole, names: Iterable<string>): string | undefined {
   if (!special.test(source.unquoted) && !special.test(source.quoted)) return undefined;
-  const unset = new Set(source.unset);
   const quoted = maskEscapes(source.quoted, /\\\\|\\x(?:24|60)/g);
   const unquoted = maskEscapes(source.unquoted, /\\[\\ \t]|\\x[0-9a-f]{2}/g)
     .replace(/^\\["']/, (escape) => source.isQuoted ? escape : "%");
   const isJson = role === "other" && /^[[{][^\\"]*"/.test(unquoted);
   const rules = isJson ? jsonRules : rulesByRole[role];
-  return findExpansion(quotedJson.test(quoted) ? quoted.replace(jsonKey, '"') : quoted, unset, names) ??
-    findExpansion(isJson ? unquoted.replace(jsonKey, '"') : unquoted, unset, names) ??
-    applyRules([[/\\\$/, explainBackslash]], quoted.replace(variables, "%")) ??
-    findUnintendedEscape(source.quoted) ??
+  const first: Rule[] = source.isQuoted
+    ? [[/["']/, explainQuote]]
+    : source.uses[0]?.isFirst
+    ? [quoteAfterVariable]
+    : [];
+  return findExpansion(quotedJson.test(quoted) ? quoted.replace(jsonKey, '"') : quoted, source, names) ??
+    findExpansion(isJson ? unquoted.replace(jsonKey, '"') : unquoted, source, names) ??
     applyRules(
-      source.isQuoted ? [[/["']/, explainQuote], ...rules] : rules,
-      unquoted.replace(variables, "%"),
-    );
+      [[/\\\$/, (found) => explainBackslash(found, adviseOnDollar(source))]],
+      quoted.replace(variables, "%"),
+    ) ??
+    findUnintendedEscape(source.quoted) ??
+    applyRules([...first, ...rules], unquoted.replace(variables, "%"));
 }
 
 /** Hides escapes from the rules. A `\\` stays visible as one backslash, which escapes nothing. */
 function maskEscapes(typed: string, escapes: RegExp): string {
-  return typed.replace(escapes, (escape) => {
+  return typed.replace(escapes, (escape, at: number) => {
     if (escape === "\\\\") return "\\%";
-    return escape[1] !== "x" || isEscapedByTab(escape) ? "%" : escape;
+    return escape[1] !== "x" || isEscapedByTab(typed, at) ? "%" : escape;
   });
 }
 
@@ -107,17 +124,16 @@ function applyRules(rules: readonly Rule[], typed: string): string | undefined {
   }
 }
 
-function findExpansion(
-  typed: string,
-  unset: ReadonlySet<string>,
-  names: Iterable<string>,
-): string | undefined {
+function findExpansion(typed: string, source: Source, names: Iterable<string>): string | undefined {
+  const [unset, advice] = [new Set(source.unset), adviseOnDollar(source)];
   for (const [found, backslash, , bareName, nameInBraces] of typed.matchAll(expansions)) {
     const name: string | undefined = bareName ?? nameInBraces;
     if (name === undefined) {
-      return `bash expands ${found}, but this shell only $name and \${name}; if it is data, ${asText}`;
+      return `bash expands ${found}, but this shell only $name and \${name}; if it is data, ${advice}`;
     }
-    if (unset.has(name)) return describeUnsetVariable(name, backslash !== "", names);
+    if (unset.has(name)) {
+      return `${describeUnsetVariable(name, backslash !== "", names)} If it is data, ${advice}`;
+    }
   }
 }
 
@@ -129,13 +145,13 @@ function findUnintendedEscape(quoted: string): string | undefined {
   const isJson = quotedJson.test(quoted);
   let isInString = false;
   // In YAML, a line feed follows a key.
-  let isSuspect = /(?<![A-Za-z])[A-Za-z]:\\(?![\\"]|n\b|x24|x60)/.test(quoted);
+  let isSuspect = /(?<![\w.-])[A-Za-z]:\\(?![\\"]|n\b|r\\n|x24|x2a|x60)/.test(quoted);
   let first: string | undefined;
   const escapes = /\\\\\\[\\"]|\\(?:([ntr0]|x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4})|.)/g;
   for (const [escape, known] of quoted.matchAll(escapes)) {
     if (escape === '\\"') isInString = isJson && !isInString;
     else if (known === undefined) isSuspect ||= /\w/.test(escape);
-    else if (known !== "x24" && known !== "x60") {
+    else if (!["x24", "x2a", "x60"].includes(known)) {
       first ??= escape;
       isSuspect ||= isInString;
     }
@@ -145,14 +161,12 @@ function findUnintendedEscape(quoted: string): string | undefined {
 }
 
 function describeUnsetVariable(name: string, isEscaped: boolean, names: Iterable<string>): string {
-  if (isEscaped) {
-    return `\\$${name} would keep its backslash, since $${name} is not set; for the text $${name}, use single quotes`;
-  }
+  if (isEscaped) return `\\$${name} would keep its backslash, since $${name} is not set.`;
   // Any two one-letter names are similar, so suggest one only if it differs just in case.
   const near = findClosestWord(
     name,
     [...names].filter((each) => name.length > 1 || each.toLowerCase() === name.toLowerCase()),
   );
   const advice = near === null ? `--var ${name}=VALUE sets it.` : `did you mean $${near}?`;
-  return `$${name} is not set; ${advice} If it is data, ${asText}`;
+  return `$${name} is not set; ${advice}`;
 }

@@ -65,6 +65,9 @@ test.each([
   "addauth digest bob:hunter;",
   "addauth digest -hunter",
   "addauth bob:hunter",
+  "addauth hunter",
+  'setAcl /open "world:anyone:r, auth:bob:hunter:cdrwa"',
+  "setAcl auth:bob:hunter:cdrwa /open",
   "digest bob:a$hunter",
   "digest bob:a hunter > file",
   "x = digest hunter",
@@ -78,11 +81,24 @@ test.each([
   expect([code > 0, err]).toEqual([true, expect.not.stringContaining("hunter")]);
 });
 
+test("a single command does not take an ACL with a password for a misspelt path", async () => {
+  const { interpreter, seen } = shellOn(fakeZooKeeper(new FakeTree()), { source: "words" });
+  expect(await interpreter.runWords(["setAcl", "auth:bob:hunter:cdrwa", "/db"])).toBe(2);
+  expect(seen.err).toBe(
+    'Path must start with / character\nA path begins with "/", and comes before the ACL\n',
+  );
+});
+
+test.each(["addauth ip", "addauth x509", 'addauth custom ""'])("%s needs no password", async (line) => {
+  expect(await shellOn(fakeZooKeeper(new FakeTree())).run(line)).toBe(0);
+});
+
 const hash = "fyVmFCwVbTJYrznoSu1koqYEYF0=";
 
 test.each([
   ["setAcl /db auth:bob:hunter:cdrwa", "setAcl /db ***"],
   ["setacl -R /db world:anyone:r,digest:bob:hunter:cdrwa", "setacl -R /db ***"],
+  ['setAcl /db "world:anyone:r, auth:bob:hunter:cdrwa"', "setAcl /db ***"],
   ["setAcl /db auth:bob:hunter", "setAcl /db ***"],
   ["setAcl /db 'auth:bob:$hunter:cdrwa'", "setAcl /db ***"],
   ["setAcl /db auth:bob:a$hunter:cdrwa", "setAcl /db ***"],
@@ -104,12 +120,15 @@ test.each([
   expect((await run(line, "history")).out).toContain(`0 - ${kept}\n`);
 });
 
-test("the history of zkCli.sh shows an ACL as it was typed", async () => {
-  const { shell, seen } = shellOn(fakeZooKeeper(new FakeTree()), { isZkCli: true });
-  const zkCli = new ZkCli(shell, false);
-  for (const text of ["setAcl /db auth:bob:pw:cdrwa", "history"]) await zkCli.runLine({ number: 1, text });
-  expect(seen.out).toContain("0 - setAcl /db auth:bob:pw:cdrwa\n");
-});
+test.each(["setAcl /db auth:bob:pw:cdrwa", "addauth digest"])(
+  "the history of zkCli.sh shows %s",
+  async (line) => {
+    const { shell, seen } = shellOn(fakeZooKeeper(new FakeTree()), { isZkCli: true });
+    const zkCli = new ZkCli(shell, false);
+    for (const text of [line, "history"]) await zkCli.runLine({ number: 1, text });
+    expect(seen.out).toContain(`0 - ${line}\n`);
+  },
+);
 
 test.each([
   ["set /db hunter", "set /db ***"],

@@ -66,6 +66,20 @@ const refused = splitRows`
   create /a 2>&1                          2> is not an operator
   create /a &>file                        &> is not an operator
   set /a <file                            write: set /a -f file
+  deleteall --if-exists /jobs>/dev/null   > is not an operator
+  deleteall --if-exists /a&>/dev/null     > is not an operator
+  deleteall --if-exists /jobs/a\(1\)      the \ of \(
+  create /f |cat                          | is not an operator
+  create /f ;ls                           ; is not an operator
+  create /f &&ls                          && is not an operator
+  set /a $v:"$v"                          the " inside a word
+  set /a @{v}:'x'                         the ' inside a word
+  set /a D:\x2d                           \x2d would be one byte
+  set /a D:\x5cdir                        \x5c would be one byte
+  set /a "dir=C:\temp"                    \t in double quotes
+  set /a "C:\run"                         \r in double quotes
+  set /a "[1, \"$ref\"]"                  $ref is not set
+  deleteall --if-exists "/jobs/*"         not a pattern
   set /a <<EOF                            < is not an operator
   create /"$v"                            the " inside a word
   create /'x y'                           the ' inside a word
@@ -111,6 +125,14 @@ const stored = splitRows`
   {"$ref":"a"}
   [{"$gt":1},{"$lt":2}]
   "{ \"$schema\" : 1 }"                   { "$schema" : 1 }
+  "[1, {\"$ref\":1}]"                     [1, {"$ref":1}]
+  "[[-1.5],null,{\"$ref\":1}]"            [[-1.5],null,{"$ref":1}]
+  $v's                                    1's
+  $v="a"                                  1="a"
+  \x2dx                                   -x
+  a>b
+  \(a\)
+  |1|2|
   ^\d+$
   $.a
   $[0]
@@ -169,6 +191,10 @@ test.each([
   ...stored.map(([word, data = word]) => [word, data]),
   [String.raw`"a\tb"`, "a\tb"],
   [String.raw`"a:\n  b: 1"`, "a:\n  b: 1"],
+  [String.raw`"s3a:\nbucket: x"`, "s3a:\nbucket: x"],
+  [String.raw`"us-east-1a:\r\n  w: 1"`, "us-east-1a:\r\n  w: 1"],
+  [String.raw`"a:\r\n  w: 1"`, "a:\r\n  w: 1"],
+  [String.raw`"[1] \"a\tb\""`, '[1] "a\tb"'],
   [String.raw`"{\"a\": \"x\\\"y\"}\n"`, '{"a": "x\\"y"}\n'],
 ])("%s is stored without a warning", async (word, data) => {
   const client = await new MemoryServer().connect();
@@ -180,8 +206,40 @@ test.each([
   ]);
 });
 
-test.each(["/a&b", "/a|b", "/users/O'Brien", "/{shard}", "/~", "/CORP\\ann"])("%s is a path", (path) => {
+test.each([
+  "/a&b",
+  "/a|b",
+  "/users/O'Brien",
+  "/{shard}",
+  "/~",
+  "/a->b",
+  "/<default>",
+  "/v>=1",
+  "/a(1)",
+  "/CORP\\ann",
+])("%s is a path", (path) => {
   expect(read(`create ${path}`)).toMatchObject({ call: { operands: [{ text: path }] }, warnings: [] });
+});
+
+test.each(["'/a/*'", '"/a/\\x2a"', "/a/\\x2a"])("%s names a znode with a star", (word) => {
+  expect(read(`deleteall --if-exists ${word}`)).toMatchObject({ call: { operands: [{ text: "/a/*" }] } });
+});
+
+test.each([
+  ['"1 columns:\\n`a` UInt8\\n"', "1 columns:\n`a` UInt8\n"],
+  ['"$v costs \\$5"', "1 costs $5"],
+  ['"$v in \\$"', "1 in $"],
+  [`{"a":"it's","b":"$5"}`, `{"a":"it's","b":"$5"}`],
+  [`"it's $name"`, "it's $name"],
+])("single quotes would change %s, so the advice is an escape", (word, data) => {
+  const { message } = (read(`set /a ${word}`) as { error: Error }).error;
+  expect(message).toEndWith("write \\x24 in place of $ or \\$, and \\x60 in place of ` or \\`");
+  const advised = word.replace(/\\?\$(?!v)/g, "\\x24").replaceAll("`", "\\x60");
+  expect(read(`set /a ${advised}`)).toMatchObject({ call: { data: new TextEncoder().encode(data) } });
+});
+
+test.each(['"costs $5"', '"\\$5"', "Outer$Inner"])("the advice for %s is single quotes", (word) => {
+  expect((read(`set /a ${word}`) as { error: Error }).error.message).toEndWith("in single quotes");
 });
 
 test.each(["get /a /b", "ls /a b", "find /a -delete"])(
@@ -224,7 +282,7 @@ test("each completion of Tab is accepted, and names its znode", async () => {
 });
 
 // With a pattern that takes quadratic time, such a word would take hours.
-test.each(['{"$ref":1},', '"$a', "${a.", '$"', "{", "{a,", "<", "1", ";", "'", "\\", "\\ ", " ", "[ "])(
+test.each(['{"$ref":1},', '"$a', "${a.", '$"', "{", "{a,", "<", "->", "1", ";", "'", "\\", "\\ ", " ", "[ "])(
   "a word of a million characters is checked in linear time: %s",
   (piece) => {
     const text = piece.repeat(1_000_000 / piece.length);
