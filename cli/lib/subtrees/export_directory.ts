@@ -281,9 +281,8 @@ function refuseOtherDirectory({ root, directory }: DirectoryPlan, others: readon
   if (paths.length === 0) return;
   throw wrongUsage(
     `${showText(directory)} shares no name with ${showText(root)}, so --delete refuses to delete ` +
-      `${
-        formatShortList(paths)
-      }. Nothing was written; check the directory. If it is right, delete those first`,
+      `${formatShortList(paths)}. Nothing was written; check the directory. ` +
+      "If it is right, delete those first",
   );
 }
 

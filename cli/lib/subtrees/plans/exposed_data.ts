@@ -27,7 +27,7 @@ export function findExposureRefusal(
   exposed: ReadonlyMap<string, Exposure>,
   changes: readonly Change[],
 ): CliError | undefined {
-  // `--acls` could open other znodes, unless all existing ones have the source's ACL, as after an interruption.
+  // `--acls` could open other znodes, unless each has the source's ACL, as after an interruption.
   const orFlag = changes.some(({ action }) => action === "keepAcl") ? "" : ", or add -f --acls";
   const asOpen = `give them "acl": ["world:anyone:cdrwa"] in the JSON${orFlag}`;
   for (const [kind, advice] of [["keptAcl", "add --no-acls"], ["belowProtected", asOpen]] as const) {

@@ -254,7 +254,7 @@ class Planner {
     return Object.entries({
       "Not written, as they are ephemeral": listKept("ephemeral"),
       "Not deleted, as ephemeral or hidden znodes are below them": listKept("above"),
-      "These znodes keep an ACL that differs from the source; --acls applies it, --no-acls ignores it":
+      "These znodes keep an ACL that differs from the source; --acls applies it (open if it has none), --no-acls ignores it":
         listKept("keepAcl"),
       "ACLs not compared in full, as that needs the admin permission": this.#hiddenAcls.sort(),
       "Not compared, as this login may not read them; the interrupted run already wrote them": [
