@@ -186,6 +186,16 @@ describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
     expect(output.includes("cp -a /tmp/zookeeper/. /var/lib/zoon/")).toBe(dataDir === "/tmp/zookeeper");
   });
 
+  test("after a removal, the next installation uses /var/lib/zoon again", async () => {
+    const output = await run(`${installed}; dpkg --remove zoon >/dev/null 2>&1; ${installed}; ${show}`);
+    expect(output).toEndWith("dataDir=/var/lib/zoon\n");
+  });
+
+  test("the advice copies nothing over the data in /var/lib/zoon", async () => {
+    const output = await run(`mkdir -p /tmp/zookeeper /var/lib/zoon/version-2; ${installed}`);
+    expect(output).toMatch(/cp -a \/tmp\/zookeeper\/\. \/var\/lib\/zoon-\d+\/\n/);
+  });
+
   test("the advice moves the data", async () => {
     const output = await run(`mkdir -p /tmp/zookeeper/version-2
     ${installed} | grep '^  ' | grep -v systemctl | sh -e
