@@ -216,7 +216,7 @@ export interface AsyncDisk extends DiskReader {
 export interface Disk extends AsyncDisk {
   /** Creates the directory and missing parents, with `mode` less the umask. Succeeds if it already exists. */
   makeDirectory(path: string, mode?: number): void;
-  /** Gives one file or directory the permissions of another. */
+  /** Gives one file or directory the permissions of another; also its owner and group, if this user may. */
   copyMode(from: string, to: string): void;
   open(path: string, mode: OpenMode): DiskFile;
   rename(from: string, to: string): void;

@@ -3,6 +3,8 @@ import {
   accessSync,
   chmod,
   chmodSync,
+  chown,
+  chownSync,
   close,
   closeSync,
   fdatasync,
@@ -58,6 +60,8 @@ const openFlags: Readonly<Record<OpenMode, string>> = {
   exclusive: "wx+",
 };
 const chooseFileMode = (mode: OpenMode) => mode === "private" ? 0o600 : 0o666;
+/** Only root may give a file away. -1 keeps the owner. */
+const chooseOwner = ({ uid }: { readonly uid: number }) => process.getuid?.() === 0 ? uid : -1;
 
 /** Flushes the drive's cache after each fsync. Needed on macOS, where fsync does not do that. */
 const driveFlush = process.platform === "darwin" ? new DriveFlush(fullFsync) : null;
@@ -111,7 +115,16 @@ export const nodeDisk: Disk = {
   },
   makeDirectory: (path, mode) =>
     attempt(path, verbs.makeDirectory, () => void mkdirSync(path, { recursive: true, mode })),
-  copyMode: (from, to) => attempt(from, verbs.copyMode, () => chmodSync(to, statSync(from).mode & 0o7777)),
+  copyMode: (from, to) =>
+    attempt(from, verbs.copyMode, () => {
+      const stats = statSync(from);
+      try {
+        chownSync(to, chooseOwner(stats), stats.gid);
+      } catch {
+        // This user is not in that group.
+      }
+      chmodSync(to, stats.mode & 0o7777);
+    }),
   open: (path, mode) =>
     new NodeFile(
       path,
@@ -164,7 +177,10 @@ function startPathCall(call: Extract<FileCall, { path: string }>, done: Done): v
     case "makeDirectory":
       return mkdir(path, { recursive: true, mode: call.mode }, done);
     case "copyMode":
-      return stat(path, (error, stats) => error ? done(error) : chmod(call.to, stats.mode & 0o7777, done));
+      return stat(path, (error, stats) => {
+        if (error) done(error);
+        else chown(call.to, chooseOwner(stats), stats.gid, () => chmod(call.to, stats.mode & 0o7777, done));
+      });
     case "overwrite":
       return writeFile(path, call.bytes, { flag: openFlags.write }, done);
     case "rename":

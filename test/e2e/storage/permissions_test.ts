@@ -1,6 +1,6 @@
 /** Which other users of the machine can read a server's files. */
 import { describe, expect, test } from "bun:test";
-import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { startServer } from "../../kit/server.ts";
@@ -63,9 +63,12 @@ describe.skipIf(process.platform === "win32")("other users", () => {
     writeFileSync(zooCfg, `dataDir=${dataDir}\n${lines.join("\n")}\n`);
     writeFileSync(join(dataDir, "myid"), "1");
     chmodSync(zooCfg, mode);
+    // Only root can choose another group.
+    const group = process.getuid!() === 0 ? 4 : statSync(zooCfg).gid;
+    chownSync(zooCfg, process.getuid!(), group);
     const server = await startServer({ words: [zooCfg] });
     await until("a new zoo.cfg", () => readFileSync(zooCfg, "utf8").includes("dynamicConfigFile"));
     await server.stop();
-    expect([modeOf(zooCfg), modeOf(`${zooCfg}.bak`)]).toEqual([mode, mode]);
+    expect([modeOf(zooCfg), modeOf(`${zooCfg}.bak`), statSync(zooCfg).gid]).toEqual([mode, mode, group]);
   });
 });
