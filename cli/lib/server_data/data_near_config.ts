@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
@@ -48,8 +49,8 @@ export function formatNearbyDataHint(config: ServerConfig): string {
   return nearby === undefined ? "" : `\n${nearby.seen}: ${nearby.advice}`;
 }
 
-/** A directory that this user may not read counts as having data. */
+/** A version-2 that this user may not read counts as having data. */
 function hasData(directory: string): boolean {
   const place = join(directory, "version-2");
-  return ignoreDiskError(() => hasTxns(nodeDisk, { snapshots: place, logs: place })) !== false;
+  return ignoreDiskError(() => hasTxns(nodeDisk, { snapshots: place, logs: place })) ?? existsSync(place);
 }

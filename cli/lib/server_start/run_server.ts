@@ -60,9 +60,12 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   const nearby = findDataNearConfig(config);
   if (nearby !== undefined) logger.warn(nearby.seen, { remedy: `${nearby.advice}, and restart` });
 
-  const sharedPorts = await findSharedPorts(config);
-  // A port on another address is not probed, so it may be busy, too.
-  await refuseOtherServer(config, sharedPorts.length > 0 || !ofLocalhost.has(config.client?.host ?? ""));
+  const isPortBusy = (await findSharedPorts(config)).length > 0;
+  // The probe misses a port on another address, and the port of zoo.cfg if a flag replaces it.
+  const isPortUnknown = !ofLocalhost.has(config.client?.host ?? "") || Boolean(file && flags.clientPort);
+  await refuseOtherServer(config, isPortBusy || isPortUnknown);
+  // A server that was stopping has ended by now.
+  const sharedPorts = isPortBusy ? await findSharedPorts(config) : [];
   const stopStart = new AbortController();
   void stopAsked.then((reason) => stopStart.abort(reason));
   const service = new ServiceStatus();

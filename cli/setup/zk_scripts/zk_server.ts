@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, isAbsolute, join } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { isProcessRunning } from "../../../src/io/process/is_running.ts";
 import { readProcessStat } from "../../../src/io/process/system_file.ts";
@@ -249,7 +249,14 @@ async function stop(zooCfg: string): Promise<ExitCode> {
   const path = resolvePidFilePath(zooCfg);
   const noted = readPidFile(path);
   writeOut("Stopping zookeeper ... ");
-  if (noted === undefined) return printAndSucceed(`no zookeeper to stop (could not find file ${path})\n`);
+  if (noted === undefined) {
+    writeOut(`no zookeeper to stop (could not find file ${path})\n`);
+    const dataDir = readDataDirLeniently(zooCfg) ?? "/";
+    if (!isAbsolute(dataDir)) {
+      writeErr(`dataDir=${dataDir} is relative: stop a server from the directory of its start\n`);
+    }
+    return ExitCode.done;
+  }
   const pid = findServerPid(noted, zooCfg, path);
   if (pid !== undefined) {
     askToStop(pid, path);

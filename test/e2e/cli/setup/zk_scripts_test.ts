@@ -167,6 +167,7 @@ test("with the sample's data above zoo.cfg, a start from another directory is re
   const { home, sh, sample, shell, read, write } = await installWithSample("sample at home");
   expect(sh("zkServer.sh start").err).toBe(`Using config: ${home}/conf/zoo.cfg\n`);
   await shell("create /kept");
+  expect(sh("cd third && zkServer.sh stop").err).toContain("dataDir=./zoon-data is relative");
   expect([sh("zkServer.sh stop").code, read()]).toEqual([0, sample]);
   const line = `dataDir=${home}/zoon-data`;
   for (const action of ["start", "restart", "start-foreground"]) {
