@@ -32,13 +32,17 @@ interface ChildList {
 export class ChildLists {
   readonly #client: ZooKeeper;
   readonly #onChange: () => void;
+  readonly #onZnode: ((path: string) => void) | undefined;
   readonly #lists = new Map<string, ChildList>();
   readonly #loading = new Map<string, Promise<readonly string[]>>();
-  /** By path with a recursive watch, also one that is still being set: who waits for that znode to change. */
-  readonly #znodeListeners = new Map<string, Set<() => void>>();
+  /** By path with a recursive watch, also one that is still being set: whether that znode is watched, too. */
+  readonly #isZnodeWatched = new Map<string, boolean>();
+  /** One listener for all znodes, so that the client keeps one watch however often a znode is read. */
+  readonly #watch = ({ path }: WatchEvent) => this.#onZnode?.(path);
 
   /** @param onChange Called when a list has changed or must be read again. */
-  constructor(client: ZooKeeper, onChange: () => void) {
+  constructor(client: ZooKeeper, onChange: () => void, onZnode?: (path: string) => void) {
+    this.#onZnode = onZnode;
     this.#client = client;
     this.#onChange = onChange;
   }
@@ -59,14 +63,10 @@ export class ChildLists {
     return await loading;
   }
 
-  /**
-   * @param onChange Called once when the znode may have changed.
-   * @returns Null if there is no such znode. @throws {ZkError}
-   */
-  watchZnode(path: string, onChange: () => void): Promise<Stat | null> {
-    const listeners = this.#znodeListeners.get(path);
-    if (listeners === undefined) return this.#client.exists(path, { watch: onChange });
-    listeners.add(onChange);
+  /** Calls `onZnode` once when the znode may have changed. @returns Null if it is missing. */
+  watchZnode(path: string): Promise<Stat | null> {
+    if (!this.#isZnodeWatched.has(path)) return this.#client.exists(path, { watch: this.#watch });
+    this.#isZnodeWatched.set(path, true);
     return this.#client.exists(path);
   }
 
@@ -92,7 +92,7 @@ export class ChildLists {
 
   /** @returns False if the server is older than 3.6, and so has no persistent recursive watches. */
   async #addWatch(path: string): Promise<boolean> {
-    if (!this.#znodeListeners.has(path)) this.#znodeListeners.set(path, new Set());
+    if (!this.#isZnodeWatched.has(path)) this.#isZnodeWatched.set(path, false);
     try {
       await this.#client.addWatch(path, "persistentRecursive", (event) => this.#applyWatchEvent(path, event));
       return true;
@@ -116,20 +116,20 @@ export class ChildLists {
     return names;
   }
 
-  /** Call when a recursive watch has ended. Its listeners then ask again, and get a one-shot watch. */
+  /** Call when a recursive watch has ended. The next read of the znode sets a one-shot watch. */
   #forgetWatch(path: string): void {
-    this.#callZnodeListeners(path);
-    this.#znodeListeners.delete(path);
+    this.#reportZnode(path);
+    this.#isZnodeWatched.delete(path);
   }
 
-  #callZnodeListeners(path: string): void {
-    const listeners = this.#znodeListeners.get(path);
-    for (const listener of listeners ?? []) listener();
-    listeners?.clear();
+  #reportZnode(path: string): void {
+    if (!this.#isZnodeWatched.get(path)) return;
+    this.#isZnodeWatched.set(path, false);
+    this.#onZnode?.(path);
   }
 
   #applyWatchEvent(path: string, event: WatchEvent): void {
-    if (event.type === "None" || event.path === path) this.#callZnodeListeners(path);
+    if (event.type === "None" || event.path === path) this.#reportZnode(path);
     const list = this.#lists.get(path);
     if (list === undefined) return;
     if (event.type === "NodeDataChanged") return;

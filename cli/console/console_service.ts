@@ -65,8 +65,6 @@ class RequestError extends Error {
 /** Handles the page's requests. They must have passed the checks in `guard.ts` first. */
 export class ConsoleService {
   readonly #options: ConsoleServiceOptions;
-  /** One for each watched znode, however often the pages read it. */
-  readonly #listeners = new Map<string, () => void>();
 
   constructor(options: ConsoleServiceOptions) {
     this.#options = options;
@@ -170,15 +168,9 @@ export class ConsoleService {
   }
 
   async #serveZnode(path: string): Promise<Response> {
-    const { session, streams } = this.#options;
-    const { hello: { user } } = this.#options;
+    const { session, hello: { user } } = this.#options;
     const { client, lists } = session.getOrOpen();
-    const listener = this.#listeners.get(path) ?? (() => {
-      this.#listeners.delete(path);
-      streams.send("znode", () => ({ path }), `znode ${path}`);
-    });
-    this.#listeners.set(path, listener);
-    const details = await readDetails(client, path, user, lists.watchZnode(path, listener));
+    const details = await readDetails(client, path, user, lists.watchZnode(path));
     if (details === null) throw new RequestError(404, `Node does not exist: ${path}`);
     return jsonResponse(details);
   }

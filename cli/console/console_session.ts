@@ -6,12 +6,15 @@ import { ChildLists } from "./child_lists.ts";
 import type { ConnectionView } from "./messages.ts";
 import { type PastRights, readPastRights } from "./past_rights.ts";
 import { anyRequestSize } from "../lib/connect/large_requests.ts";
+import { kindOf } from "../lib/subtrees/znode_kind.ts";
 
 export interface SessionEvents {
   /** Called when the connection's state, server or failure reason changes. */
   onState(view: ConnectionView, before: ConnectionView): void;
   /** Called when the children of an expanded znode change. */
   onTree(): void;
+  /** Called once when a watched znode may have changed. */
+  onZnode?(path: string): void;
 }
 
 export class ConsoleSession {
@@ -21,6 +24,8 @@ export class ConsoleSession {
   readonly #connectProblem: string | undefined;
   #open: { readonly client: ZooKeeper; readonly lists: ChildLists } | null = null;
   #view: ConnectionView = { state: "closed", server: null, reason: null };
+  /** Of the current connection: the next may have another address, or lead to another kind of server. */
+  #rights: PastRights | null = null;
 
   /**
    * @param servers A valid connection string.
@@ -50,7 +55,7 @@ export class ConsoleSession {
         }
       },
     });
-    const open = { client, lists: new ChildLists(client, () => this.#events.onTree()) };
+    const open = { client, lists: new ChildLists(client, this.#events.onTree, this.#events.onZnode) };
     this.#open = open;
     this.#publishState({ state: client.state, server: null, reason: null });
     client.onState(({ state, server, reason }) => {
@@ -63,14 +68,24 @@ export class ConsoleSession {
     return open;
   }
 
-  /** Asks in a session of its own: a server without `whoAmI` closes the connection, or even the session. */
   async readRights(): Promise<PastRights> {
-    const client = openClient(this.#servers, { ...this.#options, readOnlyAllowed: true });
-    try {
-      return await readPastRights(client, this.#options);
-    } finally {
-      void client.close();
-    }
+    if (this.#rights !== null) return this.#rights;
+    const { client } = this.getOrOpen();
+    // Only Zoon reports kinds. Another server may lack `whoAmI`, and close the connection or session.
+    const isZoon = await kindOf(client, "/").catch(() => null) !== null;
+    return this.#rights = await (isZoon ? readPastRights(client, this.#options) : this.#readRightsApart());
+  }
+
+  /** Asks in a second session. If that fails, the identities that only the server knows stay unknown. */
+  async #readRightsApart(): Promise<PastRights> {
+    const close = () => void client.close();
+    const client = openClient(this.#view.server ?? this.#servers, {
+      ...this.#options,
+      readOnlyAllowed: true,
+      onAttemptFailed: close,
+    });
+    return await readPastRights(client, this.#options).catch(() => readPastRights(null, this.#options))
+      .finally(close);
   }
 
   async close(): Promise<void> {
@@ -83,6 +98,7 @@ export class ConsoleSession {
   #publishState(view: ConnectionView): void {
     const before = this.#view;
     this.#view = view;
+    this.#rights = null;
     this.#events.onState(view, before);
   }
 }

@@ -70,6 +70,7 @@ export class ConsoleSite {
     this.#session = new ConsoleSession(hosts, client, {
       onState: (view, before) => this.#onState(view, before),
       onTree: () => this.#streams.send("tree", () => ({})),
+      onZnode: (path) => this.#streams.send("znode", () => ({ path }), `znode ${path}`),
     }, options.connectProblem);
     this.#ensemble = new EnsembleWatch(servers, ensembleDir, ask, onEnsemble);
     this.#probeSession = new ConsoleSession(hosts, client, { onState: () => {}, onTree: () => {} });

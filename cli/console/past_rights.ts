@@ -1,11 +1,4 @@
-import {
-  type Acl,
-  type ClientOptions,
-  ConnectionLossError,
-  Perms,
-  ZkError,
-  type ZooKeeper,
-} from "../../mod.ts";
+import { type Acl, type ClientOptions, Perms, ZkError, type ZooKeeper } from "../../mod.ts";
 import { computeDigestId } from "../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../src/auth/ip_auth.ts";
 import { digestBytes } from "../../src/base/digest_algorithms.ts";
@@ -24,8 +17,11 @@ const addresses = new IpAuth();
  */
 export type PastRights = (acl: readonly Acl[], perm?: number, ifUnknown?: boolean) => boolean;
 
-/** @param options The options with which the session was opened. */
-export async function readPastRights(client: ZooKeeper, { auth = [] }: ClientOptions): Promise<PastRights> {
+/** @param client Null if no server can be asked. @param options Those with which the session was opened. */
+export async function readPastRights(
+  client: ZooKeeper | null,
+  { auth = [] }: ClientOptions,
+): Promise<PastRights> {
   // For a digest id the server reports only the user name, but ACLs also contain the hash.
   const digests = auth.filter(({ scheme }) => scheme === "digest").flatMap(({ auth: login }) => {
     const text = typeof login === "string" ? login : new TextDecoder().decode(login);
@@ -34,11 +30,7 @@ export async function readPastRights(client: ZooKeeper, { auth = [] }: ClientOpt
       id: computeDigestId(systemHasher, algorithm, text),
     }));
   });
-  // ClickHouse Keeper closes the connection instead of replying.
-  const reported = await fetchIdentities(client).catch((error: unknown) => {
-    if (error instanceof ConnectionLossError) return [];
-    throw error;
-  });
+  const reported = client === null ? [] : await fetchIdentities(client);
   const others = reported.filter(({ scheme }) => scheme !== "digest");
   if (others.some(({ scheme }) => scheme === "super")) return () => true;
   const ids = [...digests, ...others];
@@ -61,7 +53,8 @@ interface Id {
 
 function aclAllows(acl: readonly Acl[], ids: readonly Id[], perm: number): boolean {
   const isMeant = (entry: Acl) =>
-    entry.scheme === "world" && entry.id === "anyone" || isAuthEntry(entry) ||
+    entry.scheme === "world" && entry.id === "anyone" ||
+    isAuthEntry(entry) && ids.some(({ scheme }) => scheme !== "ip") ||
     ids.some(({ scheme, id }) =>
       scheme === entry.scheme && (scheme === "ip" ? addresses.matches(id, entry.id ?? "") : id === entry.id)
     );

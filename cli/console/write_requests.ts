@@ -7,7 +7,7 @@ import { z } from "zod";
 import { type Acl, Perms, type ZooKeeper } from "../../mod.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
 import { parseAclEntry } from "../lib/kit/text/acl_text.ts";
-import { describeWrongId, refuseLockout } from "../lib/subtrees/acls.ts";
+import { describeWrongId, findViolatedIdSyntax, isAuthEntry, refuseLockout } from "../lib/subtrees/acls.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
 import { hex } from "../lib/kit/text/hex.ts";
@@ -15,7 +15,7 @@ import { formatShortList } from "../lib/subtrees/plans/plan_text.ts";
 import { readSubtree } from "../lib/subtrees/subtree_copy.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { applyTransfer, checkMovePaths, checkNewPath, planTransfer } from "../lib/subtrees/transfer.ts";
-import { collectForbidden, walk } from "../lib/subtrees/walk.ts";
+import { walk } from "../lib/subtrees/walk.ts";
 import type { ApplyOptions } from "../lib/subtrees/plans/apply_plan.ts";
 import type { Deletion, Preview, Written, ZnodeVersion } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
@@ -78,7 +78,10 @@ interface DryRun extends Preview {
 export async function write(context: WriteContext, change: Write): Promise<Written> {
   const { seen, isCoveredBy, deletion, apply } = await runDry(context, change);
   if (!(isCoveredBy?.(change.seen ?? "") ?? seen === change.seen)) {
-    throw failure("The znodes have changed since the preview. Nothing was written. Review the new preview.");
+    const way = deletion ? ", or use deleteall in zoon shell if clients keep creating znodes" : "";
+    throw failure(
+      `The znodes have changed since the preview. Nothing was written. Review the new preview${way}.`,
+    );
   }
   const losses: string[] = [];
   await apply({ signal: context.signal, onLoss: (loss) => losses.push(loss) });
@@ -88,10 +91,7 @@ export async function write(context: WriteContext, change: Write): Promise<Writt
 /** @throws {ZkError} @throws {CliError} If the write would be refused. */
 export async function preview(context: WriteContext, change: Write): Promise<Preview> {
   const { znodes, paths, warnings = [], seen } = await runDry(context, change);
-  const lockout = change.op === "setAcl"
-    ? describeLostAccess(readAcl(change), await context.readRights())
-    : [];
-  return { znodes, paths, warnings: [...warnings, ...lockout], seen };
+  return { znodes, paths, warnings, seen };
 }
 
 async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
@@ -108,9 +108,9 @@ async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
     case "set":
       return { znodes: 1, apply: () => client.setData(change.path, bytes, change.version) };
     case "setAcl": {
-      const acl = readAcl(change);
-      refuseLockout(acl);
-      const warnings = [describeWrongId(acl) ?? []].flat();
+      const allows = await context.readRights();
+      const acl = readAcl(change, allows);
+      const warnings = [describeWrongId(acl) ?? [], describeLostAccess(acl, allows)].flat();
       return { znodes: 1, warnings, apply: () => client.setAcl(change.path, acl, change.version) };
     }
     case "deleteAll":
@@ -133,12 +133,19 @@ async function checkVersion(
   }
 }
 
-/** @throws {CliError} If an entry is invalid. */
-function readAcl({ acl }: Write<"setAcl">): Acl[] {
+/** @throws {CliError} If the server would refuse the ACL, or only the super user could correct it. */
+function readAcl(change: Write<"setAcl">, allows: PastRights): Acl[] {
   const complaints: string[] = [];
-  const entries = acl.map((text) => parseAclEntry(text, complaints));
+  const acl = change.acl.flatMap((text) => parseAclEntry(text, complaints) ?? []);
+  for (const form of new Set(acl.map(findViolatedIdSyntax))) {
+    if (form) complaints.push(`An entry is not ${form}`);
+  }
+  if (acl.some((entry) => isAuthEntry(entry) && !allows([{ ...entry, perms: Perms.all }], Perms.all, true))) {
+    complaints.push("An auth entry needs a login: start the console with --auth digest:user:password");
+  }
   if (complaints.length > 0) throw failure(complaints.join("; "));
-  return entries.filter((entry) => entry !== null);
+  refuseLockout(acl);
+  return acl;
 }
 
 function describeLostAccess(acl: readonly Acl[], allows: PastRights): string[] {
@@ -151,20 +158,23 @@ function describeLostAccess(acl: readonly Acl[], allows: PastRights): string[] {
   );
 }
 
-/** Znodes may go after the preview, but none may come, except for an ephemeral in place of another znode. */
+/** Znodes below the roots may go and return. No new path may come, except an ephemeral in place of one. */
 async function runDeleteDry({ client, signal }: WriteContext, change: Write<"deleteAll">): Promise<DryRun> {
   const paths = dropNestedPaths(change.paths);
   if (paths.includes("/")) throw failure("The root cannot be deleted. Delete its children instead.");
   const ephemerals: string[] = [];
-  let [znodes, newestZxid] = [0, 0];
+  const hashes: string[] = [];
+  let znodes = 0;
   for (const root of paths) {
-    for await (
-      const batch of walk(client, root, { signal, readsData: true, onError: collectForbidden([]) })
-    ) {
+    // A single leaf need not be readable: the admin permission gives its Stat, too.
+    const only = paths.length === 1 ? await client.getAcl(root).catch(() => null) : null;
+    const leaf = only?.stat.numChildren === 0 ? [[{ path: root, stat: only.stat }]] : null;
+    for await (const batch of leaf ?? walk(client, root, { signal, readsData: true })) {
       znodes += batch.length;
       for (const { path, stat } of batch) {
         if (stat?.ephemeralOwner) ephemerals.push(path);
-        else newestZxid = Math.max(newestZxid, stat?.czxid ?? 0);
+        if (path === root) hashes.push(`${stat?.czxid}`);
+        else if (!stat?.ephemeralOwner) hashes.push(Bun.hash(path).toString(36));
       }
     }
   }
@@ -174,9 +184,12 @@ async function runDeleteDry({ client, signal }: WriteContext, change: Write<"del
   return {
     znodes,
     warnings,
-    seen: `${znodes} ${newestZxid}`,
+    seen: `${znodes}:${hashes.join()}`,
     deletion: { paths, at: client.lastZxid, warnings },
-    isCoveredBy: (seen) => [znodes, newestZxid].every((now, at) => now <= Number(seen.split(" ")[at])),
+    isCoveredBy(seen) {
+      const [count, list = ""] = seen.split(":");
+      return znodes <= Number(count) && new Set(hashes).isSubsetOf(new Set(list.split(",")));
+    },
     async apply() {
       if (znodes === 1) await client.delete(paths[0], change.version);
       else for (const path of paths) await deleteSubtree(client, path, { signal });

@@ -81,3 +81,10 @@ test.each(["apache-3.4", "apache-3.6"] as const)(
     expect(text).not.toContain("disconnected");
   },
 );
+
+test("the history is shown although Apache refuses a second connection", async () => {
+  await using server = await startServer({ flavor: "apache-3.6", cfg: { maxClientCnxns: "1" } });
+  await using run = startZoon(["console", "-s", server.address, "--log-dir", server.dataDir]);
+  const [, url] = await run.line(/^(http:\S+)\//);
+  expect(await (await fetch(`${url}/api/history?path=/`)).json()).toHaveProperty("changes");
+});

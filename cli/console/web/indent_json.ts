@@ -6,9 +6,10 @@ const depthMax = 100;
 /**
  * Changes only the blanks between tokens: parsed values would lose digits, and the order of their keys.
  *
+ * @param decodes Also replaces the escapes that a string does not need, which is only for a view.
  * @returns Null unless the text is a JSON object or array.
  */
-export function indentJson(text: string): string | null {
+export function indentJson(text: string, decodes = false): string | null {
   if (!/^\s*[[{]/.test(text)) return null;
   try {
     JSON.parse(text);
@@ -23,7 +24,7 @@ export function indentJson(text: string): string | null {
     depth += Number(isFirst) - Number(isEnd);
     if (depth > depthMax) return null;
     const blank = last === "," || isFirst !== isEnd ? `\n${"  ".repeat(depth)}` : last === ":" ? " " : "";
-    result += blank + token;
+    result += blank + (decodes && token[0] === '"' ? JSON.stringify(scanner.getTokenValue()) : token);
     last = token;
   }
   return result;

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Written, ZnodeDetails } from "../messages.ts";
-import { get, isUnanswered, Refused } from "./api.ts";
+import { get, Refused } from "./api.ts";
 import { formatAclEntry } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
@@ -61,8 +61,9 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
         setShown({ details, bytes, data });
         setProblem(null);
       } catch (error) {
-        // Keep the current content. A banner reports the lost connection.
-        if (!own.signal.aborted && !(isUnanswered(error) && shown !== null)) setProblem(error as Error);
+        // Any other error keeps the current content. A banner reports the lost connection.
+        const isGone = error instanceof Refused && [403, 404].includes(error.status);
+        if (!own.signal.aborted && (isGone || shown === null)) setProblem(error as Error);
       }
       if (!own.signal.aborted) timer = setTimeout(() => setReads((count) => count + 1), refreshMs);
     })();

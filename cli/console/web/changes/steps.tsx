@@ -129,7 +129,13 @@ export function Steps(
         )
         : (
           <p class="actions">
-            <button type="submit" class="main" title="Ctrl+Enter" disabled={!isReady || isBusy}>
+            <button
+              type="submit"
+              class="main"
+              title="Ctrl+Enter"
+              hidden={!!refusal}
+              disabled={!isReady || isBusy}
+            >
               {!isReview
                 ? "Show what will happen"
                 : preview === undefined

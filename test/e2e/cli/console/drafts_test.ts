@@ -1,9 +1,10 @@
 /** A draft or an answer belongs to a znode, not to its path. */
 import { describe, expect, test } from "bun:test";
 import { connect } from "../../../../mod.ts";
+import { startServer } from "../../../kit/server.ts";
 import { entryFor } from "../../../unit/cli/lib/subtrees/imports.ts";
 import { chromium } from "./browser.ts";
-import { useServer } from "./open_page.ts";
+import { openPage, useServer } from "./open_page.ts";
 
 describe.skipIf(chromium === null)("in a browser", () => {
   const fixture = useServer();
@@ -40,6 +41,26 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await page.preview();
     await page.confirm();
     expect((await fixture.zk.getData("/host")).text).toBe("host=NEW;x=1");
+  });
+
+  test("an outage is not taken for the deletion of the znode", async () => {
+    await using server = await startServer();
+    await using page = await openPage(["-s", server.address, "--session-timeout", "4s"], "/");
+    await page.browser.click("Edit");
+    await page.fill("textarea", "mine");
+    await page.browser.evaluate(`{
+      const send = fetch;
+      window.failures = 0;
+      window.fetch = async (url, init) => {
+        const response = await send(url, init);
+        if (url.startsWith("/api/znode") && !response.ok) setTimeout(() => failures++, 200);
+        return response;
+      };
+    }`);
+    await server.stop();
+    await page.browser.until("failures > 0");
+    expect(await page.read("article")).toContain("Details");
+    expect(await page.read("article")).not.toContain("deleted the znode");
   });
 
   test("typed text is not written to a new znode before the user has seen that", async () => {

@@ -63,11 +63,46 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await fixture.zk.delete("/swap/a");
     await plant("/swap/new");
     await page.submit();
-    await page.browser.untilText("have changed since the preview");
+    await page.browser.untilText("Review the new preview, or use deleteall in zoon shell");
     await page.browser.untilText("2 znodes below");
     await fixture.zk.delete("/swap/new");
     await page.confirm();
     expect(await has("/swap")).toBe(false);
+  });
+
+  test("a delete goes through if a child was created anew, but not if the root was", async () => {
+    await plant("/churn/a");
+    await using page = await open("/churn");
+    await page.browser.click("Delete");
+    await page.browser.untilText("1 znode below");
+    await fixture.zk.multi().delete("/churn/a").delete("/churn").create("/churn", "").create("/churn/a", "")
+      .commit();
+    await page.submit();
+    await page.browser.untilText("have changed since the preview");
+    await page.browser.untilText("1 znode below");
+    await fixture.zk.multi().delete("/churn/a").create("/churn/a", "").commit();
+    await page.confirm();
+    expect(await has("/churn")).toBe(false);
+  });
+
+  test("the preview of a delete is refused if a znode below cannot be listed", async () => {
+    await plant("/h/sec/a", "/h/sec/b");
+    await setAcl("/h/sec", "world:anyone:cdwa");
+    await using page = await open("/h");
+    await page.browser.click("Delete");
+    await page.browser.until(`document.querySelector("form.change .problem")`);
+    expect(await page.read("form.change .problem")).toMatch(/^No permission .* \/h\/sec\b/);
+    expect((await page.read("form.change .actions")).trim()).toBe("Cancel");
+  });
+
+  test("a single leaf is deleted although it cannot be read", async () => {
+    await plant("/hidden");
+    await setAcl("/hidden", "world:anyone:cdwa");
+    await using page = await open("/");
+    await page.clickOn(`[aria-label="Mark hidden"]`);
+    await page.browser.click("Delete …");
+    await page.confirm();
+    expect((await fixture.zk.getChildren("/")).children).not.toContain("hidden");
   });
 
   test.each([

@@ -20,6 +20,18 @@ describe.skipIf(chromium === null)("in a browser", () => {
     expect((await fixture.zk.getData("/json")).text.replace(/\s/g, "")).toBe(json);
   });
 
+  test("the JSON view decodes escapes, and the editor keeps them", async () => {
+    const json = String.raw`{"name":"\u5f20\u4e09","url":"http:\/\/x","c":"\u000a\u0001\u0022"}`;
+    await fixture.zk.create("/escapes", json);
+    await using page = await open("/escapes");
+    await page.browser.untilText('"name": "张三",\n  "url": "http://x",\n  "c": "\\n\\u0001\\""');
+    await page.browser.click("Edit");
+    await page.browser.click("Add line breaks");
+    await page.preview();
+    await page.confirm();
+    expect((await fixture.zk.getData("/escapes")).text.replace(/\s/g, "")).toBe(json);
+  });
+
   test("numbers are shown and compared with their stored digits", async () => {
     await fixture.zk.create("/digits", '{"far":1e400,"v":1.10}');
     await using page = await open("/digits");

@@ -96,10 +96,10 @@ test("a long list is read once, and again after a reconnect", async () => {
 
 test("watching the znode itself does not end the watch of its long list", async () => {
   const parent = new Parent(1500);
-  const lists = new ChildLists(parent.client, () => {});
-  await lists.listChildren("/p");
   let changes = 0;
-  await lists.watchZnode("/p", () => changes++);
+  const lists = new ChildLists(parent.client, () => {}, () => changes++);
+  await lists.listChildren("/p");
+  await lists.watchZnode("/p");
   parent.create("new");
   expect([(await lists.listChildren("/p")).at(-1), changes]).toEqual(["new", 0]);
   parent.setData();

@@ -35,6 +35,14 @@ test.each([
   }
 });
 
+test("an auth entry stands for the logins of the session", async () => {
+  const acl = [{ perms: Perms.read, scheme: "auth", id: "" }];
+  await using client = await new MemoryServer().connect();
+  expect((await readPastRights(client, {}))(acl, Perms.read, true)).toBe(false);
+  expect((await readPastRights(client, { auth: [{ scheme: "digest", auth: login }] }))(acl)).toBe(true);
+  expect((await readPastRights(null, {}))(acl, Perms.read, true)).toBe(true);
+});
+
 test("an empty ACL and the super user are never refused", async () => {
   await using client = await new MemoryServer().connect();
   expect((await readPastRights(client, {}))([])).toBe(true);
