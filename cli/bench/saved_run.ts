@@ -1,6 +1,6 @@
 /** Reads what `zoon bench --json` has printed, in this release or an earlier one. */
 import { z } from "zod";
-import { decodeText } from "../../src/base/text.ts";
+import { decodeText } from "../../src/base/text_files.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { decodeNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { showText } from "../lib/kit/text/show.ts";

@@ -5,7 +5,7 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import { isLoopback } from "./guard.ts";
 import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { requireValidPath } from "../lib/kit/znode_path.ts";
-import { normalizeText } from "../../src/base/text.ts";
+import { normalizeText } from "../../src/base/text_files.ts";
 import { readWholeFile } from "../../src/io/disk/read_input.ts";
 
 export interface ConsoleFlags extends ClientFlags {

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typings";
-import { decodeApacheText } from "../../src/base/text.ts";
+import { decodeApacheText } from "../../src/base/text_files.ts";
 import { readWholeFile } from "../../src/io/disk/read_input.ts";
 import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";

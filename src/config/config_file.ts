@@ -1,4 +1,5 @@
-import { decodeApacheText, LineError, normalizeText } from "../base/text.ts";
+import { LineError } from "../base/text.ts";
+import { decodeApacheText, normalizeText } from "../base/text_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import { parseProperties } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem } from "./config_error.ts";

@@ -1,5 +1,5 @@
 import { decodeLatin1 } from "../base/bytes.ts";
-import { normalizeToUtf8 } from "../base/text.ts";
+import { normalizeToUtf8 } from "../base/text_files.ts";
 import { backupConfigPath, dynamicConfigPath, nextConfigPath } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import { findMember, formatMembershipLines, type Membership } from "../quorum/membership.ts";

@@ -1,5 +1,5 @@
 import { decodeBase64 } from "../base/bytes.ts";
-import { decodeLeniently, normalizeText } from "../base/text.ts";
+import { decodeLeniently, normalizeText } from "../base/text_files.ts";
 import { JuteError } from "../jute/reader.ts";
 import { DerError, Tag } from "./der.ts";
 import { isJks, readJks } from "./jks.ts";

@@ -1,6 +1,6 @@
 import type { PeerCertificate } from "../base/network.ts";
 import { decodeLatin1 } from "../base/bytes.ts";
-import { decodeLeniently, normalizeText } from "../base/text.ts";
+import { decodeLeniently, normalizeText } from "../base/text_files.ts";
 import { formatDistinguishedName } from "./certificate.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 import { parsePemBlocks, toPem } from "./pem.ts";

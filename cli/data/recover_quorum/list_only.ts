@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { decodeLatin1 } from "../../../src/base/bytes.ts";
-import { normalizeToUtf8 } from "../../../src/base/text.ts";
+import { normalizeToUtf8 } from "../../../src/base/text_files.ts";
 import type { EnsembleMember } from "../../../src/quorum/membership.ts";
 import { formatOnlyMemberLines, withOnlyMember } from "../../../src/quorum/only_member.ts";
 import { makeOldFilesDirName } from "../../../src/storage/recovery/moved_files.ts";

@@ -11,7 +11,7 @@ import "reflect-metadata/lite";
 import { X509Certificate } from "node:crypto";
 import { existsSync, lstatSync, readdirSync, realpathSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { decodeLeniently, normalizeText } from "../../../src/base/text.ts";
+import { decodeLeniently, normalizeText } from "../../../src/base/text_files.ts";
 import { readWholeFile } from "../../../src/io/disk/read_input.ts";
 import { readNames } from "../../../src/io/tls/certificate_names.ts";
 import { openPrivateKey } from "../../../src/io/tls/private_key.ts";

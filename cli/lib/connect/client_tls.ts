@@ -3,7 +3,7 @@
  * lists.
  */
 import type { TlsOptions } from "../../../mod.ts";
-import { decodePasswordFile } from "../../../src/base/text.ts";
+import { decodePasswordFile } from "../../../src/base/text_files.ts";
 import { findIgnoredFlagTopic } from "../../../src/config/java_topics.ts";
 import type { StoreFile, TlsConfig } from "../../../src/config/tls_config.ts";
 import { maySendName, uncheckedHost } from "../../../src/io/network/node_network.ts";

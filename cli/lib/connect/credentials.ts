@@ -1,6 +1,6 @@
 /** Reads the credentials of a session from flags, files and the environment. */
 import type { ClientOptions, Credentials, SaslOptions } from "../../../mod.ts";
-import { normalizeText } from "../../../src/base/text.ts";
+import { normalizeText } from "../../../src/base/text_files.ts";
 import { readWholeFile } from "../../../src/io/disk/read_input.ts";
 import { type CredentialFlags, credentialsVariable } from "./client_flags.ts";
 import { readJaasUser } from "./client_jaas.ts";

@@ -12,7 +12,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { decodeLatin1 } from "../../../src/base/bytes.ts";
-import { normalizeToUtf8 } from "../../../src/base/text.ts";
+import { normalizeToUtf8 } from "../../../src/base/text_files.ts";
 import { windowsLockName } from "../../../src/io/process/system_lock.ts";
 import { parseProperties } from "../../../src/quorum/properties.ts";
 import { failure } from "../kit/errors.ts";

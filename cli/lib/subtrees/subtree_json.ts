@@ -24,7 +24,8 @@
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import * as z from "zod/mini";
 import { openAcl } from "../../../mod.ts";
-import { decodeLeniently, decodeText, EncodingError, LineError } from "../../../src/base/text.ts";
+import { LineError } from "../../../src/base/text.ts";
+import { decodeLeniently, decodeText, EncodingError } from "../../../src/base/text_files.ts";
 import { findClosestWord } from "../../../src/base/nearest.ts";
 import { inputBytesMax } from "../../../src/io/disk/read_input.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";

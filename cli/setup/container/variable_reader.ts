@@ -1,4 +1,4 @@
-import { decodeText, normalizeText } from "../../../src/base/text.ts";
+import { decodeText, normalizeText } from "../../../src/base/text_files.ts";
 import { isSecret } from "../../../src/config/config_error.ts";
 
 /** An invalid environment variable. */

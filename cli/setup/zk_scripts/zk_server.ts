@@ -11,7 +11,7 @@ import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { apacheVariables } from "../../../src/config/java_flags.ts";
 import { isWildcard } from "../../../src/quorum/membership.ts";
 import { formatHostAndPort } from "../../../src/base/host.ts";
-import { decodeLeniently } from "../../../src/base/text.ts";
+import { decodeLeniently } from "../../../src/base/text_files.ts";
 import { getClientTls } from "../../lib/connect/client_tls.ts";
 import { sendFourLetterWord, type WordAnswer } from "../../lib/connect/four_letter_word.ts";
 import { readInstalledAddresses } from "../../lib/connect/which_server/installed_addresses.ts";

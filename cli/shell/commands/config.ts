@@ -8,7 +8,7 @@ import {
   ZkError,
   type ZooKeeper,
 } from "../../../mod.ts";
-import { decodeApacheText } from "../../../src/base/text.ts";
+import { decodeApacheText } from "../../../src/base/text_files.ts";
 import { findPlaintextMembers, formatPlaintextPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { getClientTls } from "../../lib/connect/client_tls.ts";

@@ -1,7 +1,7 @@
 /** Reads the files that the TLS keys of zoo.cfg name. Each error names the file and its key. */
 import { X509Certificate } from "node:crypto";
 import { DiskError, type DiskErrorCode } from "../../base/disk.ts";
-import { decodePasswordFile, EncodingError } from "../../base/text.ts";
+import { decodePasswordFile, EncodingError } from "../../base/text_files.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { StoreFile } from "../../config/tls_config.ts";
 import { describeTlsError } from "../../tls/library_error.ts";

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "bun:test";
 import { decodeLatin1 } from "../../../src/base/bytes.ts";
+import { splitCommaList } from "../../../src/base/text.ts";
 import {
   decodeApacheText,
   decodePasswordFile,
   decodeText,
   normalizeText,
   normalizeToUtf8,
-  splitCommaList,
-} from "../../../src/base/text.ts";
+} from "../../../src/base/text_files.ts";
 
 const utf8 = new TextEncoder();
 const utf16 = (text: string, littleEndian: boolean) => {

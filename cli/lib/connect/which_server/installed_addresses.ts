@@ -3,7 +3,7 @@
  * them: that is fast, and works for a user who may not read the server's keys and data.
  */
 import { formatHostAndPort } from "../../../../src/base/host.ts";
-import { decodeApacheText, normalizeText } from "../../../../src/base/text.ts";
+import { decodeApacheText, normalizeText } from "../../../../src/base/text_files.ts";
 import { readWholeFile } from "../../../../src/io/disk/read_input.ts";
 import { parseMemberLines } from "../../../../src/quorum/member_lines.ts";
 import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../../src/quorum/membership.ts";

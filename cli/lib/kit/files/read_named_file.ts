@@ -1,4 +1,4 @@
-import { decodeApacheText, normalizeText } from "../../../../src/base/text.ts";
+import { decodeApacheText, normalizeText } from "../../../../src/base/text_files.ts";
 import { readWholeFile } from "../../../../src/io/disk/read_input.ts";
 import { wrongUsage } from "../errors.ts";
 import { describeFileError } from "./file_reason.ts";

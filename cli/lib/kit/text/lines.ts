@@ -1,4 +1,4 @@
-import { createTextDecoder, zeroByteProblem } from "../../../../src/base/text.ts";
+import { createTextDecoder, zeroByteProblem } from "../../../../src/base/text_files.ts";
 import { countInput } from "../../../../src/io/process/jit_policy.ts";
 import { inputBytesMax, InputLimitError } from "../../../../src/io/disk/read_input.ts";
 import { wrongUsage } from "../errors.ts";

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { normalizeText } from "../../../../src/base/text.ts";
+import { normalizeText } from "../../../../src/base/text_files.ts";
 import { resolveStateFilePath } from "../../kit/files/state_path.ts";
 
 export const ownUser = "zoon-restore";
