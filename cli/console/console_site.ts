@@ -89,7 +89,6 @@ export class ConsoleSite {
         user,
         hasHistory: findFiles !== null,
         version: formatVersion(),
-        started: new Date().toISOString(),
       },
       session: this.#session,
       ensemble: this.#ensemble,

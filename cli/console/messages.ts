@@ -272,8 +272,6 @@ export interface PageEvents {
     /** True if the console can read the txn logs of a server. */
     readonly hasHistory: boolean;
     readonly version: string;
-    /** A start time by which the page detects that the console has restarted. */
-    readonly started: string;
   };
   readonly session: ConnectionView;
   readonly ensemble: EnsembleView;

@@ -5,13 +5,13 @@ import { shareStream } from "./shared_stream.ts";
 
 let token = document.querySelector<HTMLMetaElement>('meta[name="zoon-token"]')?.content ?? "";
 
-/** Adopts the new token after the console has restarted. */
-export async function renewToken(): Promise<void> {
+/** Adopts the new token after the console has restarted. @returns The token. */
+async function renewToken(): Promise<string> {
   const page = new DOMParser().parseFromString(
     await (await send("/", { headers: { accept: "text/html" } })).text(),
     "text/html",
   );
-  token = page.querySelector<HTMLMetaElement>('meta[name="zoon-token"]')?.content ?? token;
+  return token = page.querySelector<HTMLMetaElement>('meta[name="zoon-token"]')?.content ?? token;
 }
 
 /** An error response from the console's server. The status is 0 if the server did not respond. */
@@ -33,9 +33,14 @@ export function get<T>(path: string, query: Record<string, string> = {}, signal?
 }
 
 /** Sends a POST request. @throws {Error} If it fails, with the server's explanation. */
-export function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
+export async function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
   const headers = { "content-type": "application/json" };
-  return readResponse(send(`/api/${path}`, { method: "POST", headers, body: JSON.stringify(body), signal }));
+  const ask = () => send(`/api/${path}`, { method: "POST", headers, body: JSON.stringify(body), signal });
+  const sentToken = token;
+  const sent = ask();
+  // A console that has restarted refuses the old token before it does anything.
+  const isStale = (await sent).status === 403 && await renewToken() !== sentToken;
+  return await readResponse(isStale ? ask() : sent);
 }
 
 /** Like `fetch`, but fails with a readable message if there is no answer. */

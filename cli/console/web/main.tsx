@@ -3,7 +3,7 @@ import { render } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
 import type { ConnectionView, PageEvents } from "../messages.ts";
-import { type Contact, listen, renewToken } from "./api.ts";
+import { type Contact, listen } from "./api.ts";
 import { hasDrafts } from "./changes/drafts.ts";
 import { Keys } from "./keys.tsx";
 import { hasLogin, logOut } from "./login.ts";
@@ -44,24 +44,18 @@ function App() {
     });
     let last: PageEvents["hello"] | null = null;
     let wasLost = false;
-    /** The console may restart even before its first hello. */
-    let mayHaveRestarted = false;
     const onContact = (next: Contact, why: string) => {
-      mayHaveRestarted ||= next !== "open";
       setContact(next);
       setReason(why);
     };
     const comeBack = () => setReturns((count) => count + 1);
     listening.current = () =>
       listen({
-        async hello(next) {
+        hello(next) {
           const before = last;
           last = next;
           // If the console's version has changed, reload to get the matching page.
           if (before !== null && before.version !== next.version && !hasDrafts()) return location.reload();
-          if (before === null ? mayHaveRestarted : before.started !== next.started) {
-            await renewToken().catch(() => {});
-          }
           // What the page read before this stream began may have changed since.
           comeBack();
           setHello(next);
