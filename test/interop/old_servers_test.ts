@@ -2,6 +2,9 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readLogins } from "../../cli/lib/subtrees/logins.ts";
+import { kindOf } from "../../cli/lib/subtrees/znode_kind.ts";
+import { connect } from "../../mod.ts";
 import { imitateOldKeeper } from "../kit/keeper_imitation.ts";
 import { startServer } from "../kit/server.ts";
 import { makeTempDir } from "../kit/temporary.ts";
@@ -146,4 +149,15 @@ describe("what Apache 3.4 lacks", () => {
     const { code, out } = await run("shell -k", "whoami\ncreate -e /next\n");
     expect([code, out]).toEqual([1, "Created /next\n"]);
   });
+});
+
+test("after a request that Apache 3.4 does not know, no later request is lost", async () => {
+  // Now and then that server answers one more read before it closes the connection.
+  await Promise.all(Array.from({ length: 6 }, async () => {
+    for (let round = 0; round < 200; round++) {
+      await using zk = await connect(addresses.apache);
+      expect(await readLogins(zk)).toBeNull();
+      expect(await kindOf(zk, "/")).toBeNull();
+    }
+  }));
 });

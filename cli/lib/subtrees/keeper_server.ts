@@ -125,7 +125,8 @@ async function readFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
  * @throws {ZkError} If no new connection came.
  */
 export async function waitForReconnect(client: ZooKeeper): Promise<void> {
-  await client.exists("/").catch(() => {});
+  // Apache 3.4 may still answer one read before it closes.
+  await client.exists("/").then(() => client.exists("/")).catch(() => {});
   await client.connected(reconnectMs);
 }
 
