@@ -78,7 +78,7 @@ interface DryRun extends Preview {
 export async function write(context: WriteContext, change: Write): Promise<Written> {
   const { seen, isCoveredBy, deletion, apply } = await runDry(context, change);
   if (!(isCoveredBy?.(change.seen ?? "") ?? seen === change.seen)) {
-    const way = deletion ? ", or use deleteall in zoon shell if clients keep creating znodes" : "";
+    const way = deletion ? ". If clients keep creating znodes, use the shell's deleteall" : "";
     throw failure(
       `The znodes have changed since the preview. Nothing was written. Review the new preview${way}.`,
     );

@@ -117,7 +117,11 @@ async function askConsole(way: Way): Promise<string> {
   await using console = startZoon("console FLAGS --write", way);
   const found = await console.line(/^http:\S+/).catch(() => null);
   if (found === null) return readOutcome(await console.ended);
-  const script = `console.log(await (await fetch("${found[0]}api/undelete?path=/gone")).text())`;
+  const script = `
+    const { origin } = new URL("${found[0]}");
+    const [, token] = /"zoon-token" content="([^"]+)"/.exec(await (await fetch(origin)).text());
+    const [headers, body] = [{ origin, "x-zoon-token": token }, '{"op":"undelete","path":"/gone"}'];
+    console.log(await (await fetch(origin + "/api/preview", { method: "POST", headers, body })).text());`;
   const answer = await start([process.execPath, "-e", script]).ended;
   return answer.out.includes("problem") ? "refused" : readOutcome(answer);
 }
