@@ -63,7 +63,7 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await fixture.zk.delete("/swap/a");
     await plant("/swap/new");
     await page.submit();
-    await page.browser.untilText("Review the new preview, or use deleteall in zoon shell");
+    await page.browser.untilText("If clients keep creating znodes, use the shell's deleteall");
     await page.browser.untilText("2 znodes below");
     await fixture.zk.delete("/swap/new");
     await page.confirm();
