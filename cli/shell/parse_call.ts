@@ -496,7 +496,7 @@ function refuseMisreadWords(
     const { source } = word;
     const role = roles.get(source) ?? "other";
     const mistake = acceptsMissing && role === "path" && (source.quoted + source.unquoted).includes("*")
-      ? `${notAPattern}; if this is intended, write \\x2a for it, or ${asText}`
+      ? `${notAPattern}; if this is intended, write \\x2a for it`
       : findWordMistake(source, role, names);
     if (mistake === undefined) continue;
     const isSecret = command.secret === true || word.hasPassword;

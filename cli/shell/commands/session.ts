@@ -21,7 +21,7 @@ export const addAuthCommand = defineCommand({
     // A single word may be a password, which the error about an unknown scheme would show.
     const isLone = call.operands.length === 1 && !shell.isZkCli && !/^(?:digest|ip|x509|sasl)$/.test(scheme);
     if (scheme.includes(":") || isLone) {
-      throw failure("addauth takes the scheme first: addauth digest user:password", {
+      throw failure("addauth takes a scheme, then credentials: addauth digest user:password", {
         code: "AUTHFAILED",
         sentence: "KeeperErrorCode = AuthFailed",
       });

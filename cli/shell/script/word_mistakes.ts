@@ -10,8 +10,8 @@
 import { findClosestWord } from "../../../src/base/nearest.ts";
 import { isEscapedByTab, type Source, variables } from "../words.ts";
 
-/** A pattern, and the message for the text that it matches. */
-type Rule = readonly [RegExp, (found: string) => string];
+/** A pattern, and the message for the text that it matches. `advice` says how to quote the word. */
+type Rule = readonly [RegExp, (found: string, advice: string) => string];
 
 /** What a word names. A chroot counts as a path. */
 export type WordRole = "path" | "file" | "other";
@@ -32,13 +32,14 @@ export function describeOperator(operator: string): string {
 export const operator =
   /^[;&|<>]+$|^[;&|]+(?=[A-Za-z])|^(?:\d*|&)>(?!=)|^\d*<(?!=|[^>]*>)|;$(?<!;.*;)|&$(?<!&.*&)/s;
 
-const explainOperator = (found: string) => `${describeOperator(found)}; if it is data, ${asText}`;
+const explainOperator = (found: string, advice: string) =>
+  `${describeOperator(found)}; if it is data, ${advice}`;
 const explainQuote = (found: string) =>
-  `the ${found} inside a word would stay; put quotes around the whole word`;
-const explainBackslash = (found: string, advice = asText) =>
+  `the ${found} inside a word would stay; put quotes around the whole word, and write \\" for a " inside`;
+const explainBackslash = (found: string, advice: string) =>
   `the \\ of ${found} would stay; to write this text, ${advice}`;
-const explainPattern = (found: string) =>
-  `${found} is not expanded here; if it is part of the name, ${asText}`;
+const explainPattern = (found: string, advice: string) =>
+  `${found} is not expanded here; if it is part of the name, ${advice}`;
 
 const jsonRules: readonly Rule[] = [
   [operator, explainOperator],
@@ -53,13 +54,13 @@ const otherRules: readonly Rule[] = [
   ...jsonRules,
   // As in $'a\n'. After another quote it is data, as in {'end':'a$'}.
   [/\$(?=["'])(?<=^[^"']*)./, explainQuote],
-  [/\\$(?<!\\.*\\)/s, () => `a \\ at the end does not join two lines; if it is data, ${asText}`],
+  [/\\$(?<!\\.*\\)/s, (_, advice) => `a \\ at the end does not join two lines; if it is data, ${advice}`],
 ];
 
 const pathRules: readonly Rule[] = [
   ...otherRules,
   [/;|&&|\|\|/, explainOperator],
-  [/^[^<]*?(?<![-=])>(?!=)/, () => explainOperator(">")],
+  [/^[^<]*?(?<![-=])>(?!=)/, (_, advice) => explainOperator(">", advice)],
   [/\\[()]/, explainBackslash],
   // A single apostrophe is part of a name, as in /users/O'Brien.
   [/"|(?<=\/)'|'(?=.*')/s, explainQuote],
@@ -72,8 +73,8 @@ const rulesByRole: Readonly<Record<WordRole, readonly Rule[]>> = {
   file: [...pathRules, [/^~(?=[\w.-]*\/|$)/, explainPattern]],
 };
 
-/** Matches up to the first quote in `$host:"$port"`, but not in `$key="v"` or `$name's`. */
-const quoteAfterVariable: Rule = [/^[^"']*(?<!=)(?:"|'(?=.*'))/s, (found) => explainQuote(found.at(-1)!)];
+/** Matches up to the first quote in `$host:"$port"`, but not in `$key="v"`, `$name's` or `$v,{"a":1}`. */
+const quoteAfterVariable: Rule = [/^[^"'[{]*(?<!=)(?:"|'(?=.*'))/s, (found) => explainQuote(found.at(-1)!)];
 
 /** Most words have none of the characters that the rules look for. */
 const special = /[$`\\"';|&<>{~]/;
@@ -94,6 +95,7 @@ export function findWordMistake(source: Source, role: WordRole, names: Iterable<
     .replace(/^\\["']/, (escape) => source.isQuoted ? escape : "%");
   const isJson = role === "other" && /^[[{][^\\"]*"/.test(unquoted);
   const rules = isJson ? jsonRules : rulesByRole[role];
+  const advice = source.uses.length === 0 ? asText : "put the word in double quotes";
   const first: Rule[] = source.isQuoted
     ? [[/["']/, explainQuote]]
     : source.uses[0]?.isFirst
@@ -101,12 +103,9 @@ export function findWordMistake(source: Source, role: WordRole, names: Iterable<
     : [];
   return findExpansion(quotedJson.test(quoted) ? quoted.replace(jsonKey, '"') : quoted, source, names) ??
     findExpansion(isJson ? unquoted.replace(jsonKey, '"') : unquoted, source, names) ??
-    applyRules(
-      [[/\\\$/, (found) => explainBackslash(found, adviseOnDollar(source))]],
-      quoted.replace(variables, "%"),
-    ) ??
+    applyRules([[/\\\$/, explainBackslash]], quoted.replace(variables, "%"), adviseOnDollar(source)) ??
     findUnintendedEscape(source.quoted) ??
-    applyRules([...first, ...rules], unquoted.replace(variables, "%"));
+    applyRules([...first, ...rules], unquoted.replace(variables, "%"), advice);
 }
 
 /** Hides escapes from the rules. A `\\` stays visible as one backslash, which escapes nothing. */
@@ -117,10 +116,10 @@ function maskEscapes(typed: string, escapes: RegExp): string {
   });
 }
 
-function applyRules(rules: readonly Rule[], typed: string): string | undefined {
+function applyRules(rules: readonly Rule[], typed: string, advice: string): string | undefined {
   for (const [pattern, explain] of rules) {
     const found = pattern.exec(typed);
-    if (found !== null) return explain(found[0]);
+    if (found !== null) return explain(found[0], advice);
   }
 }
 

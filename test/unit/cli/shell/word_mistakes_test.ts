@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { complete } from "../../../../cli/shell/prompt/completion.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
-import { readLine } from "../../../../cli/shell/script/statement.ts";
+import { readLine, type Statement } from "../../../../cli/shell/script/statement.ts";
 import { Variables } from "../../../../cli/shell/script/variables.ts";
 import { quoteWord } from "../../../../cli/shell/words.ts";
 import { Chance } from "../../../kit/chance.ts";
@@ -296,3 +296,12 @@ test.each(['{"$ref":1},', '"$a', "${a.", '$"', "{", "{a,", "<", "->", "1", ";", 
     }
   },
 );
+
+test("a word with a variable is advised to take double quotes, which keep that variable", () => {
+  expect(read("set /a &a=$v&b=2")).toMatchObject({
+    error: { message: expect.stringContaining("in double quotes") },
+  });
+  const dataOf = (line: string) => Buffer.from((read(line) as Statement).call.data!).toString();
+  expect(dataOf('set /a "&a=$v&b=2"')).toBe("&a=1&b=2");
+  expect(dataOf('set /a $v,{"a":1}')).toBe('1,{"a":1}');
+});
