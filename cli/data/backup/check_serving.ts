@@ -24,15 +24,16 @@ const answerMaxMs = 5_000;
 /** A member that serves has logged a committed txn after this long, in ms. */
 const logDelayMaxMs = 1_000;
 
-/** When a server whose data may be out of date is refused. Otherwise it gets a warning. */
-export type Refusal = "always" | "if another member serves" | "never";
-
-/** @throws {CliError} */
-export async function checkServing(named: ServerStorage, refusal: Refusal): Promise<void> {
+/**
+ * Warns if the data of a server may be out of date.
+ *
+ * @throws {CliError} Instead of the warning, with `--require-serving`, or if another member serves.
+ */
+export async function checkServing(named: ServerStorage, isRequired: boolean): Promise<void> {
   const storage = named.isConfigured ? named : findConfiguredStorage(named.config.storage.dataDir) ?? named;
   const { configFile } = storage.config;
   const own = configFile === undefined ? undefined : await locateOwnServer(configFile);
-  if (refusal === "always" && !own?.address) {
+  if (isRequired && !own?.address) {
     throw wrongUsage(
       "--require-serving contacts the server: name its zoo.cfg, which must set the client port",
     );
@@ -51,13 +52,12 @@ export async function checkServing(named: ServerStorage, refusal: Refusal): Prom
   const problem = isUnlogged ? logsNothing : findProblem(storage, status);
   if (problem === undefined) return;
   const text = describeStaleData(storage, problem);
-  if (refusal === "always") {
+  if (isRequired) {
     throw failure(
       `${text}. Nothing was saved: use ${isUnlogged ? "a voter" : "a server that is serving clients"}`,
     );
   }
-  const mayRefuse = refusal !== "never" && ownByName !== undefined && !isSetAside(storage);
-  if (mayRefuse && (isUnlogged || !isServing(status))) {
+  if (ownByName !== undefined && !isSetAside(storage) && (isUnlogged || !isServing(status))) {
     const others = await Promise.all(all.split(",").filter((each) => each !== ownByName).map(ask));
     const other = others.find((each) => each.report?.mode === "leader") ?? others.find(isServing);
     if (other !== undefined && !(status?.problem && await keepsUpWithoutName(storage, other))) {

@@ -17,7 +17,6 @@ import {
 import { suggestOtherMember } from "./other_member.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatNearbyDataHint } from "../../lib/server_data/data_near_config.ts";
-import { checkServing, type Refusal } from "./check_serving.ts";
 
 /** Maximum number of load attempts. A running server may complete a snapshot after its log has been read. */
 const triesMax = 3;
@@ -34,12 +33,16 @@ export interface LoadedServer {
  * Loads the data of a server, running or not.
  *
  * @param source See {@link findStorage}.
+ * @param checkAge Warns or refuses if the data may be out of date.
  * @throws {CliError} If the data is missing, incomplete or damaged. @throws {DiskError}
  */
-export async function loadServer(source: string, refusal: Refusal): Promise<LoadedServer> {
+export async function loadServer(
+  source: string,
+  checkAge: (storage: ServerStorage) => void | Promise<void>,
+): Promise<LoadedServer> {
   const storage = findStorage(source);
   requireData(source, storage);
-  await checkServing(storage, refusal);
+  await checkAge(storage);
   const { dirs, config } = storage;
   const changed = newTree();
   const cursor = mergeSnapshot({

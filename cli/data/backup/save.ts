@@ -9,7 +9,9 @@ import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { isNow, loadMoment } from "../../lib/server_data/look_back/load_moment.ts";
 import { chooseMemberDataDir } from "../../lib/server_data/look_back/target_data.ts";
+import { warnOfStaleData } from "../../lib/server_data/stale_data.ts";
 import { explainStorageError } from "../../lib/server_data/storage_failure.ts";
+import { checkServing } from "./check_serving.ts";
 import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
 import { type LoadedServer, loadServer } from "./load_server.ts";
 import { NewFile } from "./new_file.ts";
@@ -33,7 +35,7 @@ const lowPriority = 10;
  * @throws {CliError} If the data is missing or unreadable, or the file cannot be written.
  */
 export async function saveBackup(words: readonly string[], flags: SaveFlags): Promise<ExitCode> {
-  const { server, at, json } = flags;
+  const { server, json } = flags;
   if (words.length !== (server === undefined ? 2 : 1)) {
     throw wrongUsage(
       server === undefined
@@ -41,18 +43,12 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
         : "with -s, name only the file to write",
     );
   }
-  const refusal = flags.requireServing ? "always" : at === undefined ? "if another member serves" : "never";
   setPriority(lowPriority);
   try {
     const file = new NewFile(words.at(-1)!);
     try {
       const { zxid, znodes } = server === undefined
-        ? await saveTree(
-          at === undefined || isNow(at)
-            ? await loadServer(at === undefined ? words[0] : chooseMemberDataDir(words[0]), refusal)
-            : { tree: await loadMoment(words[0], at, "write"), cursor: null },
-          file,
-        )
+        ? await saveTree(await load(words[0], flags), file)
         : await fetchSnapshot(server, flags, file);
       const saved = { file: file.path, zxid: `0x${zxidToHex(zxid)}`, znodes, fileBytes: await file.finish() };
       writeOut(json ? `${JSON.stringify(saved)}\n` : formatSaved(saved));
@@ -63,6 +59,14 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
     throw explainStorageError(error);
   }
   return ExitCode.done;
+}
+
+async function load(source: string, { at, requireServing }: SaveFlags): Promise<LoadedServer> {
+  if (at === undefined) {
+    return await loadServer(source, (storage) => checkServing(storage, requireServing === true));
+  }
+  if (isNow(at)) return await loadServer(chooseMemberDataDir(source), warnOfStaleData);
+  return { tree: await loadMoment(source, at, "write"), cursor: null };
 }
 
 async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<Saved> {

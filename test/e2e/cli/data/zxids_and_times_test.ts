@@ -73,7 +73,7 @@ testRows(() => env, [
   [
     "zoon purge $ALONE --older-than 10/02/2025",
     0,
-    "zoon: warning: … 2025-10-02T… can also mean 2025-02-10T…",
+    "zoon: warning: … is read as 2025-02-10T… can also mean 2025-10-02T…",
   ],
   ["zoon purge $ALONE --older-than 7d", 0, ""],
   ["zoon purge $ALONE --older-than 2025-02-10T08:00:00+01:00", 0, ""],
@@ -81,7 +81,7 @@ testRows(() => env, [
 ]);
 
 test.each([
-  [["purge", "--older-than", "10/02/2025"], /can mean 2025-10-02T.* 2025-02-10T/, 2],
+  [["purge", "--older-than", "10/02/2025"], /can mean 2025-02-10T.* 2025-10-02T/, 2],
   [["at", "2025-02-10", "get", "/n1", "--data-dir"], /is read as 2025-02-10T00:00:00.000\+01:00/, 0],
 ])("on a terminal, %j prints %p", async (words, line, code) => {
   const run = new TerminalRun([zoonBinary, ...words, env.ALONE], { columns: 200, env });
