@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Style } from "../../../../../cli/lib/kit/text/style.ts";
 import { formatTableLines, truncateToWidth } from "../../../../../cli/lib/kit/text/table.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
 
 const columns = [
   { title: "name" },
@@ -63,4 +64,9 @@ test("cut() marks what it leaves out and never exceeds the width", () => {
   expect(truncateToWidth("abcdef", 4)).toBe("abc…");
   expect(truncateToWidth("漢字漢字", 4)).toBe("漢…");
   expect(truncateToWidth("abc", 0)).toBe("");
+});
+
+slowTest("a table may have a million rows", () => {
+  const rows = Array.from({ length: 1_000_000 }, (_, at) => [String(at)]);
+  expect(formatTableLines([{ title: "n", right: true }], rows)[1]).toBe("     0");
 });
