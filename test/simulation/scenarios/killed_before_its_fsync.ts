@@ -24,6 +24,12 @@ export const killedBeforeItsFsync: Scenario = {
     stage.until("the follower to log the write", () => isLogged).pass(2);
     one.kill();
     old.cutPower("everything");
+    // The snapshot of that start would make the write durable, too.
+    one.diskTimes.hung = {
+      calls: "changes",
+      untilMs: stage.ensemble.nowMs + 10_000,
+      below: "/data/version-2/.snapshot",
+    };
     stage.start(one, two);
     stage.expect(stage.leader === one, "the server with the write does not lead");
     stage.expect(
@@ -32,6 +38,7 @@ export const killedBeforeItsFsync: Scenario = {
     );
     two.kill();
     one.cutPower("everything");
+    delete one.diskTimes.hung;
     stage.start(one, old);
     stage.expect(stage.client(one).read("/a") === "1", "a write is lost after a client has read it");
     stage.settle();
