@@ -13,6 +13,7 @@ export class CalmStays implements Checker {
   readonly property = "CalmStays";
   readonly #fail: Fail;
   readonly #serving = new Set<number>();
+  readonly #states = new Map<number, string>();
   /** Sessions with a connection, as their clients see it. */
   readonly #connected = new Set<bigint>();
 
@@ -27,6 +28,11 @@ export class CalmStays implements Checker {
         this.#serving.add(server);
         return;
       case "state":
+        // An observer that has joined as a follower leaves once it is up to date, before it serves.
+        if (event.state === "OBSERVING" && this.#states.get(server) === "FOLLOWING") {
+          this.#serving.delete(server);
+        }
+        this.#states.set(server, event.state);
         if (event.state === "LOOKING" && this.#serving.has(server)) {
           this.#fail(`server ${server} looks for a leader again, and nothing has failed`);
         }

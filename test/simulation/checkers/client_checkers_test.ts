@@ -645,6 +645,17 @@ describe("CalmStays", () => {
     expect(before.trace(2, { kind: "state", state: "LOOKING" }).failures).toEqual([]);
   });
 
+  test("counts an observer that has joined as a follower only once it is up to date as an observer", () => {
+    const upToDate = { kind: "upToDate", epoch: 1, peer: 1 } as const;
+    const returned = () =>
+      judged().trace(4, { kind: "state", state: "FOLLOWING" }).trace(4, upToDate)
+        .trace(4, { kind: "state", state: "OBSERVING" });
+    expect(returned().trace(4, { kind: "state", state: "LOOKING" }).failures).toEqual([]);
+    expect(returned().trace(4, upToDate).trace(4, { kind: "state", state: "LOOKING" }).failures).toHaveLength(
+      1,
+    );
+  });
+
   test("finds the expiry of a session only if its client is connected", () => {
     expect(judged().propose(1, z(1, 1), closes).failures).toEqual([
       "session 0x100 is ended by 0x100000001, and its client is connected",
