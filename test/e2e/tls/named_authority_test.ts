@@ -32,7 +32,7 @@ const run = (words: string, ...flags: string[]) => {
   return runZoon([command, "-s", `127.0.0.1:${port}`, ...flags, ...rest], { env });
 };
 
-test.each(["shell --timeout 1s ls /", "status", "bench --duration 100ms --warmup 0s"])(
+test.each(["shell --timeout 1s ls /", "status", "bench --ops 20 --warmup 0s"])(
   "zoon %s checks the server if --ca is given",
   async (words) => {
     expect(await run(words, "--ca", right)).toMatchObject({ code: 0 });
