@@ -5,7 +5,7 @@
 
 /** Feature bits that a learner sends in FOLLOWERINFO and OBSERVERINFO. */
 export const LearnerFeature = {
-  /** The learner understands BACKLOG. */
+  /** The learner holds back bulk writes when the leader sends BACKLOG, which says that a follower lags. */
   backlog: 1,
   /** The learner is holding clients, and a snapshot would disconnect them. */
   holdsClients: 2,

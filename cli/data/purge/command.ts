@@ -8,7 +8,7 @@ removed, no other files.
 With --older-than 7d, "zoon at" can still show every state of the last 7 days. The newest snapshots
 (--keep) stay, however old they are.
 
-Without both flags it obeys autopurge.snapRetainCount and autopurge.snapRetainDays, if the installed
+With neither flag, it obeys autopurge.snapRetainCount and autopurge.snapRetainDays, if the installed
 zoo.cfg names the directory. Else it keeps 3 snapshots.
 
 Exit code: 0 done, 1 failed, 2 wrong usage.
