@@ -123,6 +123,7 @@ async function writeBesideSnapshots(rig: Rig, tree: Tree): Promise<Figures> {
   let snapCount = never;
   for (const when of ["no snapshot", "during snapshots"]) {
     await using server = await tree.start(tree.snapshot, snapCount);
+    await waitUntilIdle(server);
     const before = snapshotTimes(server).length;
     const flags = `--mix set --connections 1 --duration ${seconds}s`;
     const { p99Ms, maxMs, opsPerSecond } = await load(rig.binary, server, flags);
@@ -135,6 +136,16 @@ async function writeBesideSnapshots(rig: Rig, tree: Tree): Promise<Figures> {
     snapCount = Math.ceil(opsPerSecond * seconds * 0.3);
   }
   return figures;
+}
+
+/** A start that has replayed txns writes a snapshot in the background, which must not count for the writer. */
+async function waitUntilIdle({ pid }: Server): Promise<void> {
+  const intervalMs = 500;
+  let cpuMs: number;
+  do {
+    cpuMs = readCpuMs(pid).all;
+    await Bun.sleep(intervalMs);
+  } while (readCpuMs(pid).all - cpuMs > intervalMs / 10);
 }
 
 function snapshotTimes(server: Server): number[] {
