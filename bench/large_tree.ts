@@ -84,7 +84,7 @@ export async function memoryRows(rig: Rig, sides: Sides, rounds = 1): Promise<Ro
     .map((measure, at) => ({ measure, values: found.map((all) => all.map((figures) => figures[at])) }));
 }
 
-/** It starts from a copy, since Apache writes a snapshot at every start. */
+/** It starts from a copy, since a start can write a snapshot. */
 async function startCopy(rig: Rig, tree: Tree, from: "logs" | "snapshot"): Promise<Figures> {
   const dataDir = rig.directory("copy");
   copyDurably(tree[from], dataDir);
