@@ -69,8 +69,7 @@ ${tableText(["", "Zoon", `Apache ${apache}`, "ratio"], figures)}
 
 Each ratio is the median of several rounds, so it can differ from the quotient of the figures shown.${tie}
 
-Measured with ${zoon} on ${cores} of a virtual machine whose speed varies.
-For reads and writes per second, three servers and all clients share those cores.
+Measured with ${zoon} on ${cores}. For reads and writes per second, three servers and all clients share those cores.
 A _pipelined_ client keeps 32 requests in flight. The other clients wait for each reply. On the _slow disk_, each fsync takes 2 ms longer.
 [Performance](docs/performance.md) describes the method, and shows how much each ratio varies.`;
 }

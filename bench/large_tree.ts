@@ -138,7 +138,7 @@ async function writeBesideSnapshots(rig: Rig, tree: Tree): Promise<Figures> {
   return figures;
 }
 
-/** A start that has replayed txns writes a snapshot in the background, which must not count for the writer. */
+/** Waits until the snapshot that a start writes in the background has ended. */
 async function waitUntilIdle({ pid }: Server): Promise<void> {
   const intervalMs = 500;
   let cpuMs: number;
