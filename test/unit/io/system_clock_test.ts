@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { SystemClock } from "../../../src/io/system_clock.ts";
+import { runProcess } from "../../kit/process.ts";
 
 test("monotonic time does not go back, and wall time is the machine's", () => {
   const clock = new SystemClock();
@@ -84,18 +85,17 @@ test("endOfTurn() calls run after microtasks, in order; one from within such a c
 });
 
 test("timers and clocks that a test has faked are not used", async () => {
-  const clock = new SystemClock();
-  const fail = () => {
-    throw new Error("a fake was called");
-  };
-  const { setTimeout, clearTimeout, setImmediate, performance, Date } = globalThis;
-  const fakes = { setTimeout: fail, clearTimeout: fail, setImmediate: fail };
-  Object.assign(globalThis, fakes, { performance: { now: fail }, Date: { now: fail } });
-  try {
+  // In this process, timers that other test files have left would call the fakes.
+  const script = `
+    import { SystemClock } from ${JSON.stringify(import.meta.resolve("../../../src/io/system_clock.ts"))};
+    const clock = new SystemClock();
+    const fail = () => {
+      throw new Error("a fake was called");
+    };
+    const fakes = { setTimeout: fail, clearTimeout: fail, setImmediate: fail };
+    Object.assign(globalThis, fakes, { performance: { now: fail }, Date: { now: fail } });
     clock.setTimer(1, fail).cancel();
-    await new Promise<void>((resolve) => clock.setTimer(1, () => clock.endOfTurn(resolve)));
-    expect(clock.wallMs()).toBeGreaterThan(clock.monotonicMs());
-  } finally {
-    Object.assign(globalThis, { setTimeout, clearTimeout, setImmediate, performance, Date });
-  }
+    await new Promise((resolve) => clock.setTimer(1, () => clock.endOfTurn(resolve)));
+    console.log(String(clock.wallMs() > clock.monotonicMs()));`;
+  expect(await runProcess([process.execPath, "-e", script])).toMatchObject({ code: 0, out: "true\n" });
 });
