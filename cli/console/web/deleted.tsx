@@ -1,8 +1,7 @@
-import { useState } from "preact/hooks";
 import type { DeletedReply } from "../messages.ts";
-import { get } from "./api.ts";
 import { toHref } from "./place.ts";
 import { escapeInvisible, formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
+import { useReply } from "./use_reply.ts";
 
 /** Lists the deleted descendants of a znode. Each links to a page that shows its former content. */
 export function Deleted({ path, onPutBack }: {
@@ -10,19 +9,7 @@ export function Deleted({ path, onPutBack }: {
   /** Called to restore a deleted znode; null if the page is read-only. */
   readonly onPutBack: ((path: string) => void) | null;
 }) {
-  const [reply, setReply] = useState<DeletedReply | null>(null);
-  const [problem, setProblem] = useState<string | null>(null);
-  const [isBusy, setIsBusy] = useState(false);
-  const read = async () => {
-    setIsBusy(true);
-    try {
-      setReply(await get<DeletedReply>("deleted", { path }));
-      setProblem(null);
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
-    setIsBusy(false);
-  };
+  const { reply, problem, isBusy, ask } = useReply<DeletedReply>("deleted", { path });
   return (
     <section aria-label="Deleted znodes">
       <div class="bar">
@@ -34,7 +21,7 @@ export function Deleted({ path, onPutBack }: {
               : ". They can be restored with their subtrees"}
           </small>
         )}
-        <button type="button" disabled={isBusy} onClick={read}>
+        <button type="button" disabled={isBusy} onClick={ask}>
           {isBusy ? "Searching …" : reply === null ? "Find deleted znodes" : "Search again"}
         </button>
       </div>

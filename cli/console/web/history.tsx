@@ -1,11 +1,11 @@
 /** Shows a znode's history: who changed it, when, and what its earlier data was. */
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryEntry, HistoryReply } from "../messages.ts";
-import { get } from "./api.ts";
 import { decodeBase64, formatForDiff } from "./data_view.ts";
 import { SideBySide } from "./diff_text.tsx";
 import { Session } from "./session.tsx";
 import { formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
+import { useReply } from "./use_reply.ts";
 
 const kindNames: Readonly<Record<HistoryEntry["kind"], string>> = {
   create: "created",
@@ -23,25 +23,13 @@ export function History({ path, isOpen = false, onPutBack }: {
   /** Called to restore an old version; null if the page is read-only. */
   readonly onPutBack: ((data: Bytes) => void) | null;
 }) {
-  const [reply, setReply] = useState<HistoryReply | null>(null);
-  const [problem, setProblem] = useState<string | null>(null);
-  const [isBusy, setIsBusy] = useState(false);
   const [selected, setSelected] = useState(0);
-  const read = async () => {
-    setIsBusy(true);
-    try {
-      const next = await get<HistoryReply>("history", { path });
-      setReply(next);
-      // For a deleted znode, select the last version that has data.
-      setSelected(isOpen ? next.changes.findIndex(({ data }) => data !== null) : 0);
-      setProblem(null);
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
-    setIsBusy(false);
-  };
+  const { reply, problem, isBusy, ask } = useReply<HistoryReply>("history", { path }, ({ changes }) => {
+    // For a deleted znode, select the last version that has data.
+    setSelected(isOpen ? changes.findIndex(({ data }) => data !== null) : 0);
+  });
   useEffect(() => {
-    if (isOpen) void read();
+    if (isOpen) void ask();
   }, []);
   const changes = reply?.changes ?? [];
   /** Index of the change that produced the znode's current data; -1 if there is none. */
@@ -51,7 +39,7 @@ export function History({ path, isOpen = false, onPutBack }: {
       <div class="bar">
         <h2>History</h2>
         {reply === null && <small>Every version, and who wrote it, from the txn logs</small>}
-        <button type="button" disabled={isBusy} onClick={read}>
+        <button type="button" disabled={isBusy} onClick={ask}>
           {isBusy ? "Searching …" : reply === null ? "Search the logs" : "Search again"}
         </button>
       </div>

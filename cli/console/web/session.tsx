@@ -1,24 +1,11 @@
-import { useState } from "preact/hooks";
 import type { SessionView } from "../messages.ts";
-import { get } from "./api.ts";
 import { formatDuration } from "./text.ts";
+import { useReply } from "./use_reply.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 /** Shows a session and, on request, its client. */
 export function Session({ id }: { readonly id: string }) {
-  const [view, setView] = useState<SessionView | null>(null);
-  const [problem, setProblem] = useState<string | null>(null);
-  const [isBusy, setIsBusy] = useState(false);
-  const ask = async () => {
-    setIsBusy(true);
-    try {
-      setView(await get<SessionView>("session", { id }));
-      setProblem(null);
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
-    setIsBusy(false);
-  };
+  const { reply: view, problem, isBusy, ask } = useReply<SessionView>("session", { id });
   return (
     <span class="session">
       <code>{id}</code> <span role="status">{problem ?? (view !== null && describeSession(view))}</span>{" "}

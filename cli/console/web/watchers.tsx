@@ -1,22 +1,12 @@
-import { useState } from "preact/hooks";
 import type { WatchersReply } from "../messages.ts";
-import { get } from "./api.ts";
 import { formatInteger } from "./text.ts";
+import { useReply } from "./use_reply.ts";
 
 /**
  * Sessions that watch a znode. They are read on request only, because each server then lists all its watches.
  */
 export function Watchers({ path }: { readonly path: string }) {
-  const [reply, setReply] = useState<WatchersReply | null>(null);
-  const [problem, setProblem] = useState<string | null>(null);
-  const ask = async () => {
-    try {
-      setReply(await get<WatchersReply>("watchers", { path }));
-      setProblem(null);
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
-  };
+  const { reply, problem, ask } = useReply<WatchersReply>("watchers", { path });
   const note = problem ?? reply?.problem ?? null;
   return (
     <>
