@@ -31,7 +31,7 @@ export async function openSites({ login: path }: ConsoleFlags, options: SiteOpti
     sasl: undefined,
     tls: tls && { ca: tls.ca, serverName: tls.serverName },
   };
-  const anonymous = await openSession(hosts, { ...shared, auth: [] }).catch((error) => {
+  await using anonymous = await openSession(hosts, { ...shared, auth: [] }).catch((error) => {
     if (tls?.cert === undefined || !(error instanceof CliError)) throw error;
     throw new CliError(
       error.exitCode,
@@ -39,23 +39,15 @@ export async function openSites({ login: path }: ConsoleFlags, options: SiteOpti
         `If the servers require a certificate, connect to a port with ssl.clientAuth=want, or use --password-file. ${error.message}`,
     );
   });
-  try {
-    await checkLoginPath(path, anonymous);
-  } finally {
-    await anonymous.close();
-  }
+  await checkLoginPath(path, anonymous);
   const clientOf = (user: string, password: string) => ({
     ...shared,
     auth: [{ scheme: "digest", auth: `${user}:${password}` }],
   });
   const logins = new Logins(async ({ user, password }) => {
-    const client = openClient(hosts, clientOf(user, password));
-    try {
-      await client.connected(loginMaxMs);
-      return await mayLogIn(client, path);
-    } finally {
-      await client.close();
-    }
+    await using client = openClient(hosts, clientOf(user, password));
+    await client.connected(loginMaxMs);
+    return await mayLogIn(client, path);
   }, ({ user, password }) =>
     // ZooKeeper's permissions do not cover control of a local ensemble's processes.
     new ConsoleSite({ ...options, client: clientOf(user, password), user, ensembleDir: null }));

@@ -1,5 +1,6 @@
 /** Reads the part of the tree that a page shows. */
 import { NoAuthError, NoNodeError, ZkError, type ZooKeeper } from "../../mod.ts";
+import { nodeName, parentPath } from "../../src/protocol/path.ts";
 import type { ChildLists } from "./child_lists.ts";
 import type { RowInfo, RowsReply, RowsRequest, TreeRow } from "./messages.ts";
 import {
@@ -38,19 +39,11 @@ export async function readRows(
 
 /** Links the expanded znodes to their parents. A znode whose parent is collapsed is left out. */
 function linkExpandedZnodes(names: ReadonlyMap<string, readonly string[]>): OpenZnode {
-  const below = new Map<string, string[]>();
-  for (const path of names.keys()) {
-    if (path === "/") continue;
-    const slash = path.lastIndexOf("/");
-    const parent = slash === 0 ? "/" : path.slice(0, slash);
-    const siblings = below.get(parent);
-    if (siblings === undefined) below.set(parent, [path]);
-    else siblings.push(path);
-  }
+  const below = Map.groupBy(names.keys().filter((path) => path !== "/"), parentPath);
   const link = (path: string): OpenZnode => {
     const own = names.get(path) ?? [];
     const open = (below.get(path) ?? []).flatMap((child): [number, OpenZnode][] => {
-      const name = child.slice(child.lastIndexOf("/") + 1);
+      const name = nodeName(child);
       const place = findSortedIndex(own, name);
       return own[place] === name ? [[place, link(child)]] : [];
     });

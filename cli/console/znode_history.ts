@@ -5,6 +5,9 @@
  * it then, and each name only to those who could list it, by the ACLs that the logs have for that time.
  */
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
+import { withChroot } from "../../src/client/connection_string.ts";
+import { ifMissing } from "../../src/client/errors.ts";
+import { nodeName, parentPath } from "../../src/protocol/path.ts";
 import { type LoggedChange, searchLogs } from "./log_search.ts";
 import type { DeletedReply, DeletedZnode, HistoryEntry, HistoryReply } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
@@ -37,7 +40,7 @@ export async function readHistory(client: ZooKeeper, place: LogPlace, path: stri
   let count = 0;
   /** Undefined until the logs contain an ACL: they may begin after the znode was created. */
   let isReadable: boolean | undefined;
-  const note = await searchLogs(place.files.logs, toServerPath(place, path), [], (change) => {
+  const note = await searchLogs(place.files.logs, withChroot(place.chroot, path), [], (change) => {
     count++;
     if (change.acl !== undefined) isReadable = place.mayRead(change.acl);
     changes.push({ entry: toHistoryEntry(change), isReadable });
@@ -68,13 +71,7 @@ function toHistoryEntry({ time, session, kind, version, data }: LoggedChange): H
 async function checkReadPermission(client: ZooKeeper, path: string): Promise<boolean> {
   // Sync first, since the connected server may not have seen a recent ACL change yet.
   await client.sync(path);
-  try {
-    await client.getData(path);
-    return true;
-  } catch (error) {
-    if (error instanceof NoNodeError) return false;
-    throw error;
-  }
+  return await client.getData(path).catch(ifMissing) !== null;
 }
 
 /**
@@ -92,7 +89,7 @@ export async function listDeletedZnodes(
   const deleted = new Map<string, DeletedZnode>();
   const ephemeral = new Set<string>();
   const names = new NameRights(path, place.mayRead);
-  const note = await searchLogs(place.files.logs, toServerPath(place, path), ["--below"], (change) => {
+  const note = await searchLogs(place.files.logs, withChroot(place.chroot, path), ["--below"], (change) => {
     const own = change.path.slice(place.chroot.length) || "/";
     const isVisible = names.applyChange(own, change);
     if (own === path) return;
@@ -100,7 +97,7 @@ export async function listDeletedZnodes(
     if (change.ephemeral) ephemeral.add(own);
     if (
       change.kind !== "delete" || ephemeral.delete(own) || !isVisible ||
-      parseRecipeName(own.slice(own.lastIndexOf("/") + 1)) !== null
+      parseRecipeName(nodeName(own)) !== null
     ) return;
     deleted.set(own, { path: own, atMs: Date.parse(change.time), below: 0 });
   });
@@ -173,7 +170,7 @@ class NameRights {
     const above: string[] = [];
     let at = path;
     while (at !== this.#top && at !== "/") {
-      at = at.slice(0, at.lastIndexOf("/")) || "/";
+      at = parentPath(at);
       above.push(at);
     }
     return above;
@@ -192,8 +189,4 @@ export function groupBySubtree(deleted: ReadonlyMap<string, DeletedZnode>): Dele
   }
   return [...deleted.values()].filter(({ path }) => counts.has(path))
     .map((znode) => ({ ...znode, below: counts.get(znode.path)! }));
-}
-
-function toServerPath({ chroot }: LogPlace, path: string): string {
-  return path === "/" ? chroot || "/" : `${chroot}${path}`;
 }

@@ -1,4 +1,5 @@
 /** Finds the most readable form of a znode's data. */
+import { isSameBytes } from "../../../src/base/bytes.ts";
 import { formatCounter, formatHex } from "./changes/hex_text.ts";
 import { unpack } from "./gzip.ts";
 import { indentJson } from "./indent_json.ts";
@@ -30,12 +31,6 @@ export function decodeBase64(base64: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
 }
 
-export function encodeBase64(bytes: Uint8Array): string {
-  let binary = "";
-  for (const byte of bytes) binary += String.fromCharCode(byte);
-  return btoa(binary);
-}
-
 /** @returns The text; null if the bytes are not UTF-8. `isCut` allows an incomplete character at the end. */
 export function decodeUtf8(bytes: Uint8Array, isCut = false): string | null {
   try {
@@ -63,7 +58,7 @@ export async function formatForDiff(
     .filter((pair): pair is [string, string] =>
       !pair.includes(undefined) && !both.some(({ isCut }) => isCut)
     );
-  const isSame = before.length === after.length && before.every((byte, at) => byte === after[at]);
+  const isSame = isSameBytes(before, after);
   return pairs.find(([old, now]) => isSame || old !== now) ?? formatDifferingRows(before, after);
 }
 

@@ -1,4 +1,5 @@
 /** Packs and unpacks data with gzip. */
+import { concatBytes } from "../../../src/base/bytes.ts";
 
 /** Maximum number of bytes to decompress. A small gzip file can expand to gigabytes. */
 const bytesMax = 1024 * 1024;
@@ -20,7 +21,7 @@ export async function unpack(data: Uint8Array<ArrayBuffer>): Promise<Unpacked> {
     const reader = new Blob([data]).stream().pipeThrough(new DecompressionStream("gzip")).getReader();
     while (length <= bytesMax) {
       const { done, value } = await reader.read();
-      if (done) return { bytes: await joinChunks(chunks), packing: "gzip", isCut: false };
+      if (done) return { bytes: concatBytes(chunks), packing: "gzip", isCut: false };
       chunks.push(value);
       length += value.length;
     }
@@ -28,14 +29,10 @@ export async function unpack(data: Uint8Array<ArrayBuffer>): Promise<Unpacked> {
   } catch {
     return asItIs;
   }
-  return { bytes: (await joinChunks(chunks)).subarray(0, bytesMax), packing: "gzip", isCut: true };
+  return { bytes: concatBytes(chunks).subarray(0, bytesMax), packing: "gzip", isCut: true };
 }
 
 export async function pack(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
   const packed = new Blob([bytes]).stream().pipeThrough(new CompressionStream("gzip"));
   return new Uint8Array(await new Response(packed).arrayBuffer());
-}
-
-async function joinChunks(chunks: Uint8Array<ArrayBuffer>[]): Promise<Uint8Array<ArrayBuffer>> {
-  return new Uint8Array(await new Blob(chunks).arrayBuffer());
 }

@@ -1,5 +1,5 @@
 /** Stores the user's login for this browser tab only, until the tab is closed or the user logs out. */
-import { encodeBase64 } from "./data_view.ts";
+import { encodeBase64 } from "../../../src/base/bytes.ts";
 
 const key = "zoon-login";
 

@@ -30,8 +30,3 @@ export function toHref(path: string): string {
 export function goTo(path: string): void {
   location.hash = toHref(path);
 }
-
-/** @returns The parent's path. The root is its own parent. */
-export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf("/")) || "/";
-}

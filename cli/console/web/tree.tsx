@@ -1,8 +1,9 @@
 /** The tree as a virtual list: only visible lines are rendered, and others are fetched on demand. */
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { childPath, parentPath } from "../../../src/protocol/path.ts";
 import type { RowsReply, RowsRequest, TreeRow } from "../messages.ts";
 import { get, isUnanswered, post } from "./api.ts";
-import { goTo, parentOf, parsePlace } from "./place.ts";
+import { goTo, parsePlace } from "./place.ts";
 import { escapeInvisible, formatInteger } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
 import { readWhileVisible } from "./while_visible.ts";
@@ -195,8 +196,7 @@ export function Tree({ selected, isShown, changes, marks }: {
     );
     if (row !== undefined) return goTo(row.path);
     // The name may be among the lines that are not loaded.
-    const folder = parentOf(current);
-    const text = `${folder === "/" ? "" : folder}/${start}`;
+    const text = childPath(parentPath(current), start);
     const [found] = await get<string[]>("paths", { text }).catch(() => []);
     if (found !== undefined && typed.current === start) goTo(found);
   };
@@ -223,7 +223,7 @@ export function Tree({ selected, isShown, changes, marks }: {
     } else if (event.key === "ArrowLeft") {
       // After a jump, the selected znode's row may not be loaded yet.
       if (row?.isOpen === true && row.path !== "/") toggle(row.path, true);
-      else goTo(parentOf(current));
+      else goTo(parentPath(current));
     } else if (event.key === " " && marks !== null && typed.current.length === 0) marks.toggle(current);
     else if ((event.key === "Enter" || event.key === " ") && row !== undefined) toggle(row.path, row.isOpen);
     else if (event.key.length === 1 && !"/?".includes(event.key)) jump(event.key, current);

@@ -46,7 +46,3 @@ export interface ReadyChange {
   /** The znode to show afterwards; null keeps the current selection. */
   readonly then: string | null;
 }
-
-export function joinPath(parent: string, name: string): string {
-  return `${parent === "/" ? "" : parent}/${name.replace(/^\/+/, "")}`;
-}

@@ -1,9 +1,11 @@
 /** Forms to create a znode, change its data, or restore an old version. */
 import { useEffect, useState } from "preact/hooks";
-import { encodeBase64, formatForDiff } from "../data_view.ts";
+import { encodeBase64, isSameBytes } from "../../../../src/base/bytes.ts";
+import { childPath } from "../../../../src/protocol/path.ts";
+import { formatForDiff } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
 import { Path } from "../path.tsx";
-import { type FormProps, joinPath, type Present } from "./change.ts";
+import type { FormProps, Present } from "./change.ts";
 import { dataDraft, DataField, type Draft } from "./data_field.tsx";
 import { forgetDrafts, getDraft, hasUnsavedInput, storeDraft, useDraft } from "./drafts.ts";
 import { mergeDraft } from "./merge_draft.ts";
@@ -22,7 +24,7 @@ export function EditForm({ change: { path }, now, ...events }: FormProps<"set">)
   const isNew = now !== null && (now.czxid !== base.czxid || now.version !== base.version);
   // If the new version equals the typed data, this user has just saved it, so it is not somebody else's
   // change.
-  const isForeign = isNew && hasUnsavedInput(form) && (data === null || !isSame(now.data, data));
+  const isForeign = isNew && hasUnsavedInput(form) && (data === null || !isSameBytes(now.data, data));
   const startFrom = (next: Present, text: string) => {
     if (hasUnsavedInput(form)) storeDraft(form, "base", next);
     setBase(next);
@@ -38,7 +40,7 @@ export function EditForm({ change: { path }, now, ...events }: FormProps<"set">)
   useEffect(() => {
     if (isNew && !hasUnsavedInput(form)) startFrom(now, "");
   }, [now]);
-  const isChanged = data !== null && !isSame(data, base.data);
+  const isChanged = data !== null && !isSameBytes(data, base.data);
   return (
     <Steps
       // A merge resets the form to its first step, so that the user sees the merged text.
@@ -111,15 +113,11 @@ function describeMerge(clashes: number | null): string {
       `Your lines were kept. ${mine}`;
 }
 
-function isSame(one: Bytes, other: Bytes): boolean {
-  return encodeBase64(one) === encodeBase64(other);
-}
-
 export function CreateForm({ change: { parent }, ...events }: FormProps<"create">) {
   const form = `create ${parent}`;
   const [name, setName] = useDraft(form, "name", "");
   const [data, setData] = useState<Bytes | null>(nothing);
-  const path = joinPath(parent, name);
+  const path = childPath(parent, name.replace(/^\/+/, ""));
   const isReady = name !== "" && data !== null;
   return (
     <Steps

@@ -1,6 +1,6 @@
 /** Forms to copy, move and delete subtrees. */
+import { parentPath } from "../../../../src/protocol/path.ts";
 import { Path } from "../path.tsx";
-import { parentOf } from "../place.ts";
 import { formatInteger } from "../text.ts";
 import type { FormProps } from "./change.ts";
 import { useDraft } from "./drafts.ts";
@@ -18,7 +18,7 @@ export function DeleteForm({ change: { paths }, now, ...events }: FormProps<"del
         request: { op: "deleteAll", paths, version: now?.version },
         verb: ({ znodes }) => znodes === 1 ? "Delete" : `Delete ${formatInteger(znodes)} znodes`,
         isDangerous: true,
-        then: parentOf(paths[0]),
+        then: parentPath(paths[0]),
       }}
       review={({ znodes }) => (
         <>

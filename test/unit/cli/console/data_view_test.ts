@@ -1,10 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import {
-  buildDataViews,
-  decodeBase64,
-  encodeBase64,
-  formatForDiff,
-} from "../../../../cli/console/web/data_view.ts";
+import { buildDataViews, decodeBase64, formatForDiff } from "../../../../cli/console/web/data_view.ts";
+import { encodeBase64 } from "../../../../src/base/bytes.ts";
 import { indentJson } from "../../../../cli/console/web/indent_json.ts";
 
 const read = (data: string | number[]) =>
