@@ -9,10 +9,9 @@ import { findStorage } from "../lib/server_data/server_storage.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { LineOutput } from "../lib/kit/output.ts";
 import { hex } from "../lib/kit/text/hex.ts";
-import { getOwnCommand } from "../lib/kit/self.ts";
 import { ephemeralError, loadTreeBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
 import { listZnodes } from "../lib/subtrees/tree_znodes.ts";
-import { readErrorMessages } from "./log_search.ts";
+import { printedAcl, readJsonLines } from "./zoon_process.ts";
 import type { ServerFiles } from "./znode_history.ts";
 import type { ZnodeContent } from "../lib/subtrees/subtree.ts";
 
@@ -23,7 +22,7 @@ const znodesMax = 100_000;
 const line = z.object({
   relativePath: z.string(),
   data: z.base64().nullable(),
-  acl: z.array(z.object({ perms: z.number(), scheme: z.string().nullable(), id: z.string().nullable() })),
+  acl: printedAcl,
   kind: z.union([z.literal("persistent"), z.literal("container"), z.object({ ttlMs: z.number() })])
     .optional(),
   sequence: z.number().optional(),
@@ -67,35 +66,20 @@ export async function readDeletedSubtree(
   { logs, snapshots }: ServerFiles,
   signal: AbortSignal,
 ): Promise<ZnodeContent[]> {
-  const flags = ["--print-deleted", path, "--log-dir", logs, "--snapshot-dir", snapshots];
-  if (at !== undefined) flags.push("--at", String(at));
-  const load = Bun.spawn([...getOwnCommand(), "console", ...flags], {
-    stdout: "pipe",
-    stderr: "pipe",
-    timeout: timeMaxMs,
-    signal,
-  });
+  const args = ["console", "--print-deleted", path, "--log-dir", logs, "--snapshot-dir", snapshots];
+  if (at !== undefined) args.push("--at", String(at));
   const znodes: ZnodeContent[] = [];
-  const decoder = new TextDecoder();
-  let rest = "";
-  for await (const chunk of load.stdout) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-    rest = lines.pop() ?? "";
-    for (const text of lines) {
-      const { data, ...znode } = line.parse(JSON.parse(text));
-      znodes.push({ ...znode, data: data === null ? null : Buffer.from(data, "base64") });
-    }
-    if (znodes.length > znodesMax) {
-      load.kill();
+  const { exitCode, messages } = await readJsonLines(args, { timeout: timeMaxMs, signal }, (value) => {
+    if (znodes.length === znodesMax) {
       throw failure(`The subtree had more than ${znodesMax} znodes. Restore it with zoon undelete.`);
     }
-  }
-  const problem = await readErrorMessages(load.stderr);
-  await load.exited;
-  if (load.signalCode !== null) {
+    const { data, ...znode } = line.parse(value);
+    znodes.push({ ...znode, data: data === null ? null : Buffer.from(data, "base64") });
+  });
+  if (exitCode === null) {
     throw failure(`Reading the files took longer than ${timeMaxMs / 1000} s. Use zoon undelete.`);
   }
-  if (load.exitCode !== 0) throw failure(problem);
+  if (exitCode !== 0) throw failure(messages);
   if (znodes.length === 0) throw ephemeralError(path);
   return znodes;
 }

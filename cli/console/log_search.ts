@@ -1,6 +1,6 @@
 /** Searches the txn logs of a server on this machine. Logs can have gigabytes, so another process does it. */
 import { z } from "zod";
-import { getOwnCommand } from "../lib/kit/self.ts";
+import { printedAcl, readJsonLines } from "./zoon_process.ts";
 
 const change = z.object({
   time: z.string(),
@@ -9,8 +9,7 @@ const change = z.object({
   path: z.string(),
   version: z.number().optional(),
   data: z.string().optional(),
-  acl: z.array(z.object({ perms: z.number(), scheme: z.string().nullable(), id: z.string().nullable() }))
-    .optional(),
+  acl: printedAcl.optional(),
   ephemeral: z.boolean().default(false),
 });
 
@@ -18,15 +17,6 @@ const change = z.object({
 export type LoggedChange = z.infer<typeof change>;
 
 const timeMaxMs = 20_000;
-
-/** @returns The messages of a `zoon` subprocess as sentences; "" if there are none. */
-export async function readErrorMessages(stderr: ReadableStream<Uint8Array>): Promise<string> {
-  const lines = (await new Response(stderr).text()).split("\n").map((line) =>
-    line.replace(/^zoon: /, "").trim()
-  );
-  return lines.filter((line) => line !== "")
-    .map((line) => `${line[0].toUpperCase()}${line.slice(1).replace(/\.$/, "")}.`).join(" ");
-}
 
 /**
  * @param directory dataLogDir or dataDir of a server.
@@ -40,23 +30,11 @@ export async function searchLogs(
   flags: readonly string[],
   onChange: (change: LoggedChange) => void,
 ): Promise<string | null> {
-  const search = Bun.spawn(
-    [...getOwnCommand(), "history", path, "--data-dir", directory, "--json", ...flags],
-    {
-      stdout: "pipe",
-      stderr: "pipe",
-      timeout: timeMaxMs,
-    },
+  const { exitCode, messages } = await readJsonLines(
+    ["history", path, "--data-dir", directory, "--json", ...flags],
+    { timeout: timeMaxMs },
+    (value) => onChange(change.parse(value)),
   );
-  let rest = "";
-  const decoder = new TextDecoder();
-  for await (const chunk of search.stdout) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-    rest = lines.pop() ?? "";
-    for (const line of lines) onChange(change.parse(JSON.parse(line)));
-  }
-  const note = await readErrorMessages(search.stderr);
-  await search.exited;
-  if (search.signalCode !== null) return `Searching the logs took longer than ${timeMaxMs / 1000} s.`;
-  return note || null;
+  if (exitCode === null) return `Searching the logs took longer than ${timeMaxMs / 1000} s.`;
+  return messages || null;
 }
