@@ -2,16 +2,16 @@
 import { z } from "zod";
 import { NoAuthError, ZkError } from "../../mod.ts";
 import { readRequestTarget } from "../../src/io/network/http_request.ts";
-import { type ConnectionTarget, withChroot } from "../../src/client/connection_string.ts";
+import { withChroot } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../lib/local_ensemble/control_client.ts";
-import type { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
 import { CliError, isWrongUsage } from "../lib/kit/errors.ts";
 import type { ConsoleSession } from "./console_session.ts";
+import type { SiteOptions } from "./console_site.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import type { EnsembleWatch } from "./ensemble_watch.ts";
 import { Stage } from "./happenings.ts";
 import { findRecipes } from "./find_recipes.ts";
-import type { PageEvents, SearchLine, WatchersReply } from "./messages.ts";
+import type { PageEvents, SearchLine, WatchersReply, ZnodeDetails } from "./messages.ts";
 import { safeHeaders } from "./page.ts";
 import { formatEvent, type PageStreams } from "./page_streams.ts";
 import { describeRefusalForPage } from "./refusal_text.ts";
@@ -22,9 +22,9 @@ import { readRows } from "./tree_rows.ts";
 import { preview, write, writeRequest, znodePath } from "./write_requests.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { readDetails } from "./znode_details.ts";
-import { listDeletedZnodes, type LogPlace, readHistory, type ServerFiles } from "./znode_history.ts";
+import { listDeletedZnodes, type LogPlace, readHistory } from "./znode_history.ts";
 
-const path = znodePath;
+const pathPrefix = z.string().max(10_000);
 const sessionId = z.string().regex(/^0x[\da-f]{1,16}$/);
 const rowsRequest = z.object({
   // Any text: the address of the page may have an invalid path, which is then not found.
@@ -38,19 +38,13 @@ const serverRequest = z.object({
   id: z.int().min(0),
 });
 
-export interface ConsoleServiceOptions {
-  readonly target: ConnectionTarget;
+export interface ConsoleServiceOptions extends SiteOptions {
   readonly hello: PageEvents["hello"];
   readonly session: ConsoleSession;
   readonly ensemble: EnsembleWatch;
   /** Returns the state of all servers, which is sent to a newly opened page. */
   readonly ensembleView: () => EnsembleView;
-  readonly ask: typeof sendFourLetterWord;
   readonly streams: PageStreams;
-  /** Directory of the local ensemble; null if there is none. */
-  readonly ensembleDir: string | null;
-  /** Finds the files of a server on this machine; null if none is known. */
-  findFiles(): Promise<ServerFiles | null>;
 }
 
 /** Ends a request with this HTTP status and message. */
@@ -73,7 +67,8 @@ export class ConsoleService {
   async answer(request: Request): Promise<Response> {
     const url = readRequestTarget(request);
     try {
-      return await this.#route(request, `${request.method} ${url.pathname}`, url.searchParams);
+      const reply = await this.#route(request, `${request.method} ${url.pathname}`, url.searchParams);
+      return reply instanceof Response ? reply : Response.json(reply, { headers: safeHeaders });
     } catch (error) {
       if (error instanceof RequestError) return buildErrorResponse(error.status, error.message);
       if (error instanceof z.ZodError) {
@@ -89,69 +84,48 @@ export class ConsoleService {
     }
   }
 
-  async #route(request: Request, route: string, query: URLSearchParams): Promise<Response> {
+  /** @returns The response of a stream, or a value to send as JSON. */
+  async #route(request: Request, route: string, query: URLSearchParams): Promise<object> {
     const { session, ensemble, ask } = this.#options;
+    const readPath = (name = "path") => znodePath.parse(query.get(name));
     switch (route) {
       case "GET /api/events":
         return this.#openStream();
       case "POST /api/rows": {
         const wanted = rowsRequest.parse(await readJsonBody(request));
         const { client, lists } = session.getOrOpen();
-        return jsonResponse(await readRows(client, lists, wanted));
+        return await readRows(client, lists, wanted);
       }
       case "GET /api/paths":
-        return jsonResponse(
-          await listPathsWithPrefix(
-            session.getOrOpen().lists,
-            z.string().max(10_000).parse(query.get("text")),
-          ),
-        );
+        return await listPathsWithPrefix(session.getOrOpen().lists, pathPrefix.parse(query.get("text")));
       case "GET /api/znode":
-        return await this.#serveZnode(path.parse(query.get("path")));
+        return await this.#readZnode(readPath());
       case "GET /api/history":
-        return jsonResponse(
-          await readHistory(
-            session.getOrOpen().client,
-            await this.#locateLogs(),
-            path.parse(query.get("path")),
-          ),
-        );
+        return await readHistory(session.getOrOpen().client, await this.#locateLogs(), readPath());
       case "GET /api/deleted":
-        return jsonResponse(
-          await listDeletedZnodes(
-            session.getOrOpen().client,
-            await this.#locateLogs(),
-            path.parse(query.get("path")),
-          ),
-        );
+        return await listDeletedZnodes(session.getOrOpen().client, await this.#locateLogs(), readPath());
       case "GET /api/session":
-        return jsonResponse(await readSession(ensemble.addresses, ask, sessionId.parse(query.get("id"))));
+        return await readSession(ensemble.addresses, ask, sessionId.parse(query.get("id")));
       case "GET /api/watchers":
-        return jsonResponse(await this.#fetchWatchers(path.parse(query.get("path"))));
+        return await this.#fetchWatchers(readPath());
       case "GET /api/recipes":
-        return jsonResponse(
-          await findRecipes(session.getOrOpen().client, path.parse(query.get("from")), request.signal),
-        );
+        return await findRecipes(session.getOrOpen().client, readPath("from"), request.signal);
       case "GET /api/search":
         return this.#search(query, request.signal);
       case "POST /api/preview":
       case "POST /api/write": {
         this.#checkWrite();
         const change = writeRequest.parse(await readJsonBody(request));
-        return jsonResponse(
-          await (route === "POST /api/write" ? write : preview)({
-            client: session.getOrOpen().client,
-            signal: request.signal,
-            findLogs: () => this.#locateLogs(),
-            readRights: () => session.readRights(),
-          }, change),
-        );
+        return await (route === "POST /api/write" ? write : preview)({
+          client: session.getOrOpen().client,
+          signal: request.signal,
+          findLogs: () => this.#locateLogs(),
+          readRights: () => session.readRights(),
+        }, change);
       }
       case "POST /api/server":
         this.#checkWrite();
-        return jsonResponse({
-          done: await this.#runServerAction(serverRequest.parse(await readJsonBody(request))),
-        });
+        return { done: await this.#runServerAction(serverRequest.parse(await readJsonBody(request))) };
     }
     throw new RequestError(404, `Unknown route: ${route}.`);
   }
@@ -167,12 +141,12 @@ export class ConsoleService {
     return streamResponse(stream, "text/event-stream");
   }
 
-  async #serveZnode(path: string): Promise<Response> {
-    const { session, hello: { user } } = this.#options;
+  async #readZnode(path: string): Promise<ZnodeDetails> {
+    const { session, user } = this.#options;
     const { client, lists } = session.getOrOpen();
     const details = await readDetails(client, path, user, lists.watchZnode(path));
     if (details === null) throw new RequestError(404, `Node does not exist: ${path}`);
-    return jsonResponse(details);
+    return details;
   }
 
   /**
@@ -182,24 +156,20 @@ export class ConsoleService {
     const { session, ensemble, ask, target } = this.#options;
     const { client } = session.getOrOpen();
     await client.getData(path);
-    return await readWatchers(
-      ensemble.addresses,
-      ask,
-      withChroot(target.chroot, path),
-      hex(client.sessionId),
-    );
+    const serverPath = withChroot(target.chroot, path);
+    return await readWatchers(ensemble.addresses, ask, serverPath, hex(client.sessionId));
   }
 
   async #locateLogs(): Promise<LogPlace> {
     const { target: { chroot }, findFiles, session } = this.#options;
-    const files = await findFiles();
-    if (files !== null) return { files, chroot, mayRead: await session.readRights() };
+    const files = await findFiles?.();
+    if (files) return { files, chroot, mayRead: await session.readRights() };
     throw new RequestError(409, "The console was not given any txn logs. Name them with --log-dir.");
   }
 
   #search(query: URLSearchParams, signal: AbortSignal): Response {
     const text = z.string().min(1).max(1_000).parse(query.get("text"));
-    const from = path.parse(query.get("from"));
+    const from = znodePath.parse(query.get("from"));
     const { client } = this.#options.session.getOrOpen();
     const textOf = (error: ZkError) => this.#describeError(error);
     const cancelled = new AbortController();
@@ -224,12 +194,12 @@ export class ConsoleService {
   }
 
   #describeError(error: ZkError): Promise<string> {
-    const { hello: { user }, session } = this.#options;
+    const { user, session } = this.#options;
     return describeRefusalForPage(error, user, session.getOrOpen().client);
   }
 
   #checkWrite(): void {
-    if (this.#options.hello.mayWrite) return;
+    if (this.#options.mayWrite) return;
     throw new RequestError(403, "This console is read-only. Start it with --write to make changes.");
   }
 
@@ -254,10 +224,6 @@ async function readJsonBody(request: Request): Promise<unknown> {
   } catch {
     throw new RequestError(400, "The request is not JSON.");
   }
-}
-
-function jsonResponse(value: unknown): Response {
-  return Response.json(value, { headers: safeHeaders });
 }
 
 function streamResponse(stream: ReadableStream<Uint8Array>, type: string): Response {

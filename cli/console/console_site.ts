@@ -80,7 +80,7 @@ export class ConsoleSite {
       this.#scheduleIdleClose();
     });
     this.#service = new ConsoleService({
-      target,
+      ...options,
       hello: {
         servers: servers.map(formatServer).join(","),
         chroot: target.chroot,
@@ -94,9 +94,6 @@ export class ConsoleSite {
       ensemble: this.#ensemble,
       ensembleView: () => ({ ...this.#ensemble.view(0), probes: this.#probe.view(0) }),
       streams: this.#streams,
-      ensembleDir,
-      ask,
-      findFiles: findFiles ?? (() => Promise.resolve(null)),
     });
   }
 
