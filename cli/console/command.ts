@@ -48,6 +48,7 @@ export function defineConsoleCommand() {
     .addOption(new Option("--at <zxid>").argParser(Number).hideHelp())
     .addHelpText("after", more)
     .action(async (flags) => {
+      // With --print-deleted, this is the subprocess of a console: it prints a deleted subtree and exits.
       const { printDeleted: path, logDir: logs, snapshotDir: snapshots = logs } = flags;
       if (path !== undefined && logs !== undefined && snapshots !== undefined) {
         const { printDeletedSubtree } = await import("./deleted_subtree.ts");

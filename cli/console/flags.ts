@@ -25,10 +25,6 @@ export interface ConsoleFlags extends ClientFlags {
   readonly socket?: string;
   /** Unix socket on which the server that started this console answers all four-letter words. */
   readonly words?: string;
-  /**
-   * Prints a deleted subtree from `--log-dir` and exits. The console passes this flag to its own subprocess.
-   */
-  readonly printDeleted?: string;
 }
 
 /**

@@ -2,6 +2,7 @@
  * What the console's page and its server tell each other, as JSON. Types only: the page imports this file,
  * too.
  */
+import type { Stat } from "../../src/protocol/stat.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 
 export interface TreeRow {
@@ -63,20 +64,10 @@ export interface ZnodeDetails {
   readonly aclProblem: string | null;
 }
 
-/** A Stat. 64-bit ids are hexadecimal, times in ms since 1970. */
-export interface ZnodeStat {
-  readonly czxid: string;
-  readonly mzxid: string;
-  readonly pzxid: string;
-  readonly ctime: number;
-  readonly mtime: number;
-  readonly version: number;
-  readonly cversion: number;
-  readonly aversion: number;
-  readonly ephemeralOwner: string;
-  readonly dataLength: number;
-  readonly numChildren: number;
-}
+type StatId = "czxid" | "mzxid" | "pzxid" | "ephemeralOwner";
+
+/** A Stat whose 64-bit ids are hexadecimal. */
+export type ZnodeStat = Omit<Stat, StatId> & Readonly<Record<StatId, string>>;
 
 /** What the servers report about a session. Unknown fields are null. */
 export interface SessionView {

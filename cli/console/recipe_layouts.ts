@@ -110,21 +110,11 @@ export function recognizeSemaphore(places: readonly string[], queue: readonly st
   const waiting = recognizeRecipe(queue);
   if (taken?.kind !== "semaphore") return null;
   const holders = taken.members.length - (waiting === null ? 0 : 1);
-  return {
-    kind: "semaphore",
-    members: [
-      ...taken.members.slice(0, Math.max(1, holders))
-        .map((member) => ({
-          ...member,
-          name: `${semaphoreParts.places}/${member.name}`,
-          state: "holds" as const,
-        })),
-      ...(waiting?.members ?? [])
-        .map((member) => ({
-          ...member,
-          name: `${semaphoreParts.queue}/${member.name}`,
-          state: "waits" as const,
-        })),
-    ],
-  };
+  const members = [
+    ...taken.members.slice(0, Math.max(1, holders))
+      .map(({ name }) => ({ name: `${semaphoreParts.places}/${name}`, state: "holds" as const })),
+    ...(waiting?.members ?? [])
+      .map(({ name }) => ({ name: `${semaphoreParts.queue}/${name}`, state: "waits" as const })),
+  ];
+  return { kind: "semaphore", members };
 }

@@ -1,7 +1,6 @@
 /** Extracts a session's client address, expiry time and watches from the replies to four-letter words. */
 import { saysNotInWhitelist, saysNotServing } from "../../src/admin/refusal_text.ts";
-import type { ServerAddress } from "../../src/client/connection_string.ts";
-import { formatServer } from "../../src/client/connection_string.ts";
+import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import type { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
 import type { SessionView, Watcher, WatchersReply } from "./messages.ts";
 

@@ -1,4 +1,5 @@
 /** Computes the visible lines of a tree without listing all lines: there may be millions. */
+import type { TreeRow } from "./messages.ts";
 
 export interface OpenZnode {
   /** Names of the znode's children, sorted. */
@@ -7,12 +8,7 @@ export interface OpenZnode {
   readonly open: readonly (readonly [place: number, znode: OpenZnode])[];
 }
 
-export interface Line {
-  readonly path: string;
-  readonly name: string;
-  readonly depth: number;
-  readonly isOpen: boolean;
-}
+export type Line = Omit<TreeRow, "info">;
 
 /** @returns The number of lines below an expanded znode. */
 export function countLinesBelow({ names, open }: OpenZnode): number {

@@ -46,12 +46,7 @@ export async function post<T>(path: string, body: unknown, signal?: AbortSignal)
 /** Like `fetch`, but fails with a readable message if there is no answer. */
 async function send(
   url: string,
-  init?: {
-    readonly method?: string;
-    readonly headers?: Record<string, string>;
-    readonly body?: string;
-    readonly signal?: AbortSignal | undefined;
-  },
+  init?: RequestInit & { readonly headers?: Record<string, string> },
 ): Promise<Response> {
   try {
     const headers = { ...init?.headers, ...buildLoginHeaders(), "x-zoon-token": token };

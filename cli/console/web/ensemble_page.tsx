@@ -16,6 +16,7 @@ import {
 } from "./ensemble_state.ts";
 import { ServerTable } from "./server_table.tsx";
 import { escapeInvisible, formatTimeOfDay } from "./text.ts";
+import type { Abilities } from "./znode_panel.tsx";
 
 const charts: readonly (readonly [keyof Figures, name: string, unit: string])[] = [
   ["requestsPerSecond", "Requests", "a second"],
@@ -26,10 +27,9 @@ const charts: readonly (readonly [keyof Figures, name: string, unit: string])[] 
   ["sessions", "Sessions", "of the ensemble"],
 ];
 
-export function EnsemblePage({ ensemble, isLocal, mayWrite }: {
+export function EnsemblePage({ ensemble, abilities: { isLocal, mayWrite } }: {
   readonly ensemble: EnsembleView;
-  readonly isLocal: boolean;
-  readonly mayWrite: boolean;
+  readonly abilities: Abilities;
 }) {
   const [problem, setProblem] = useState<string | null>(null);
   const [hoverMs, setHoverMs] = useState<number | null>(null);

@@ -87,12 +87,7 @@ export function describeQuorum(ensemble: EnsembleView): string {
       ? `${rule}. There is a quorum, but the console cannot reach all of its servers. Name them with -s.`
       : `${rule} that can reach each other. There is no quorum, so no clients are served.`;
   }
-  const loss = spare === 0
-    ? "no more may fail"
-    : spare === 1
-    ? "one more may fail"
-    : `${spare} more may fail`;
-  return `${rule}. ${together} are active: ${loss}.`;
+  return `${rule}. ${together} are active: ${["no", "one"][spare] ?? spare} more may fail.`;
 }
 
 /**

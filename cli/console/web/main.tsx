@@ -77,6 +77,7 @@ function App() {
 
   const wasInTree = useRef(false);
   wasInTree.current ||= place.view === "tree";
+  const abilities = hello ?? { mayWrite: false, hasHistory: false, isLocal: false };
   const summary = summarizeEnsemble(ensemble);
   const problem = findConnectionProblem(contact, reason, session);
   return (
@@ -136,21 +137,14 @@ function App() {
           <TreePage
             path={place.path}
             isShown={place.view === "tree"}
-            abilities={{ mayWrite: hello?.mayWrite === true, hasHistory: hello?.hasHistory === true }}
+            abilities={abilities}
             treeChanges={treeChanges + returns}
             znodeChange={znodeChange}
             returns={returns}
             ensemble={ensemble}
-            isLocal={hello?.isLocal === true}
           />
         )}
-        {place.view === "servers" && (
-          <EnsemblePage
-            ensemble={ensemble}
-            isLocal={hello?.isLocal === true}
-            mayWrite={hello?.mayWrite === true}
-          />
-        )}
+        {place.view === "servers" && <EnsemblePage ensemble={ensemble} abilities={abilities} />}
         {place.view === "locks" && <Locks />}
       </main>
     </>

@@ -12,7 +12,7 @@ import { type Abilities, ZnodePanel } from "./znode_panel.tsx";
 const nothing: ReadonlySet<string> = new Set();
 
 /** The tree and the selected znode, side by side or one above the other. */
-export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, returns, ensemble, isLocal }: {
+export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, returns, ensemble }: {
   readonly path: string;
   /** False while another view is shown. */
   readonly isShown: boolean;
@@ -20,7 +20,6 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
   readonly treeChanges: number;
   readonly znodeChange: { readonly path: string; readonly count: number };
   readonly ensemble: EnsembleView;
-  readonly isLocal: boolean;
   /** Incremented each time the page reconnects. */
   readonly returns: number;
 }) {
@@ -34,6 +33,7 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
     if (next.deletion === undefined ? next.losses?.length : abilities.hasHistory) setWritten(next);
   };
   if (isDeleting && marked.size === 0) setIsDeleting(false);
+  const { mayWrite, isLocal } = abilities;
   const marks: Marks = {
     paths: marked,
     toggle: (each) => setMarked((before) => before.symmetricDifference(new Set([each]))),
@@ -52,7 +52,7 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
             selected={path}
             isShown={isShown}
             changes={treeChanges}
-            marks={abilities.mayWrite ? marks : null}
+            marks={mayWrite ? marks : null}
           />
         </div>
         {marked.size > 0 && (

@@ -1,7 +1,7 @@
 /** The selected znode. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Written, ZnodeDetails } from "../messages.ts";
+import type { PageEvents, Written, ZnodeDetails } from "../messages.ts";
 import { get, Refused } from "./api.ts";
 import { formatAclEntry } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";
@@ -28,10 +28,7 @@ interface Shown {
   readonly data: ReadableData;
 }
 
-export interface Abilities {
-  readonly mayWrite: boolean;
-  readonly hasHistory: boolean;
-}
+export type Abilities = Pick<PageEvents["hello"], "mayWrite" | "hasHistory" | "isLocal">;
 
 export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes, onWritten, children }: {
   readonly path: string;
