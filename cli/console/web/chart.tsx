@@ -58,18 +58,23 @@ export function Chart({ name, unit, series, frame }: {
           >
             {marks.map((atMs) => <path key={atMs} class="mark" d={`M${x(atMs)} 0V${box.height}`} />)}
             {series.map(({ name, points }, i) => (
-              <path key={name} class={`series s${i % 7}`} d={buildSvgPath(points, span, { ...box, max })} />
+              <path
+                key={name}
+                class="series"
+                style={pickColor(i)}
+                d={buildSvgPath(points, span, { ...box, max })}
+              />
             ))}
             {hoverMs !== null && <path class="hover" d={`M${x(hoverMs)} 0V${box.height}`} />}
           </svg>
         )
         : <p class="quiet">Nothing to show yet.</p>}
-      <ul class="legend">
+      <ul class="plain legend">
         {series.map(({ name, points }, i) => {
           const value = valueAt(points, hoverMs);
           return (
             <li key={name}>
-              <i class={`s${i % 7}`} /> {name} <b>{value === null ? "–" : formatNumber(value)}</b>
+              <i style={pickColor(i)} /> {name} <b>{value === null ? "–" : formatNumber(value)}</b>
             </li>
           );
         })}
@@ -77,6 +82,11 @@ export function Chart({ name, unit, series, frame }: {
       </ul>
     </figure>
   );
+}
+
+/** @returns The style of a series. base.css has seven colours for them. */
+function pickColor(index: number) {
+  return { color: `var(--s${index % 7})` };
 }
 
 function formatNumber(value: number): string {

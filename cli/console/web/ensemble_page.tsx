@@ -121,7 +121,7 @@ function Happenings({ servers, happenings }: {
     <section aria-label="What happened">
       <h2>What happened</h2>
       {happenings.length === 0 && <p class="quiet">No events yet.</p>}
-      <ol class="happenings">
+      <ol class="plain happenings">
         {happenings.toReversed().map(({ atMs, who, text }, i) => (
           <li key={happenings.length - i}>
             <time>{formatTimeOfDay(atMs)}</time> <b>{labelOf(who)}</b> {escapeInvisible(text)}

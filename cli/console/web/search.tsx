@@ -104,7 +104,7 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
           <p role="status">
             {status} <button type="button" onClick={close}>Back to the tree</button>
           </p>
-          <ul>
+          <ul class="plain">
             {found.map((each) => (
               <li key={`${each.in} ${each.path}`}>
                 <button
