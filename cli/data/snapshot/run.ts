@@ -7,10 +7,11 @@ import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
 import { loadSnapshot } from "../../../src/storage/snapshots/snapshot_reader.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { forEachDescendant } from "../../../src/tree/subtree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { newTree } from "../../lib/server_data/new_tree.ts";
-import { writeOut } from "../../lib/kit/output.ts";
+import { LineOutput } from "../../lib/kit/output.ts";
 import { readDisk } from "../../lib/server_data/reading_progress.ts";
 import { formatLikeJavaDate } from "../../lib/kit/text/java_date.ts";
 import { showText, toBase64 } from "../../lib/kit/text/show.ts";
@@ -20,8 +21,6 @@ export interface SnapshotFlags {
   readonly json?: true;
   readonly sizes?: true;
 }
-
-const chunkLength = 256 * 1024;
 
 /** @returns The exit code. @throws {CliError} If the file is not an intact snapshot, or lacks the path. */
 export function runSnapshot(file: string, path: string, depth: number, flags: SnapshotFlags): ExitCode {
@@ -49,24 +48,25 @@ function load(path: string): DataTree {
 }
 
 /** Prints a tree in the formats of Apache's SnapshotFormatter and SnapshotRecursiveSummary. */
-class SnapshotPrinter {
+class SnapshotPrinter extends LineOutput {
   readonly #tree: DataTree;
-  #text = "";
 
   constructor(tree: DataTree) {
+    super();
     this.#tree = tree;
   }
 
   printZnodes(withData: boolean): void {
     const { store, sessions, ephemerals, lastProcessedZxid } = this.#tree;
     // Apache counts the root twice.
-    this.#print(`ZNode Details (count=${store.size + 1}):\n`);
-    for (const ref of this.#walkSubtree(store.root)) this.#printZnode(ref, withData);
-    this.#print("----\nSession Details (sid, timeout, ephemeralCount):\n");
+    this.print(`ZNode Details (count=${store.size + 1}):\n`);
+    this.#printZnode(store.root, withData);
+    forEachDescendant(store, store.root, (ref) => this.#printZnode(ref, withData));
+    this.print("----\nSession Details (sid, timeout, ephemeralCount):\n");
     for (const [id, timeoutMs] of sessions) {
-      this.#print(`${sessionIdToHex(id)}, ${timeoutMs}, ${ephemerals.refsOf(id).size}\n`);
+      this.print(`${sessionIdToHex(id)}, ${timeoutMs}, ${ephemerals.refsOf(id).size}\n`);
     }
-    this.#print(`----\nLast zxid: 0x${zxidToHex(lastProcessedZxid)}\n`);
+    this.print(`----\nLast zxid: 0x${zxidToHex(lastProcessedZxid)}\n`);
   }
 
   /** Prints the tree as JSON. Znodes are numbered from 1001. */
@@ -78,14 +78,14 @@ class SnapshotPrinter {
       const first = store.firstChildOf(ref);
       const bytes = Math.max(store.dataLengthOf(ref), 0);
       const name = ref === store.root ? "/" : nodeName(store.pathOf(ref));
-      this.#print(first === noZnode ? "," : ",[");
-      this.#print(JSON.stringify({ name, asize: bytes, dsize: bytes, dev: 0, ino: ++number }));
+      const fields = JSON.stringify({ name, asize: bytes, dsize: bytes, dev: 0, ino: ++number });
+      this.print(first === noZnode ? `,${fields}` : `,[${fields}`);
       for (const child of this.#listChildrenBackwards(ref)) print(child);
-      if (first !== noZnode) this.#print("]");
+      if (first !== noZnode) this.print("]");
     };
-    this.#print(`[1,0,${JSON.stringify(head)}`);
+    this.print(`[1,0,${JSON.stringify(head)}`);
     print(store.root);
-    this.#print("]");
+    this.print("]");
   }
 
   /** @param depth Levels to print below the first; 0 is all. */
@@ -93,26 +93,21 @@ class SnapshotPrinter {
     const top = this.#tree.store.findPath(path);
     if (top === noZnode) throw wrongUsage(`The snapshot has no znode ${path}`);
     this.#printSizes(top, 0, depth === 0 ? Infinity : depth);
-    this.#print("\n");
-  }
-
-  end(): void {
-    writeOut(this.#text);
-    this.#text = "";
+    this.print("\n");
   }
 
   #printSizes(ref: ZnodeRef, level: number, depth: number): void {
     const { store } = this.#tree;
     if (level > depth || store.firstChildOf(ref) === noZnode) return;
-    let count = -1;
-    let bytes = 0;
-    for (const each of this.#walkSubtree(ref)) {
+    let count = 0;
+    let bytes = Math.max(store.dataLengthOf(ref), 0);
+    forEachDescendant(store, ref, (each) => {
       count++;
       bytes += Math.max(store.dataLengthOf(each), 0);
-    }
+    });
     const indent = "-- ".repeat(level).trimEnd();
     const path = showText(store.pathOf(ref));
-    this.#print(`${indent} ${path}\n${indent}   children: ${count}\n${indent}   data: ${bytes}\n`);
+    this.print(`${indent} ${path}\n${indent}   children: ${count}\n${indent}   data: ${bytes}\n`);
     for (const child of this.#listChildrenBackwards(ref)) this.#printSizes(child, level + 1, depth);
   }
 
@@ -121,7 +116,7 @@ class SnapshotPrinter {
     const data = withData
       ? `data = ${toBase64(store.copyDataOf(ref) ?? new Uint8Array(0))}`
       : `dataLength = ${Math.max(store.dataLengthOf(ref), 0)}`;
-    this.#print(
+    this.print(
       `----\n${showText(store.pathOf(ref))}\n` +
         `  cZxid = ${formatPaddedHex(BigInt(store.czxidOf(ref)))}\n` +
         `  ctime = ${formatLikeJavaDate(store.ctimeMsOf(ref))}\n` +
@@ -133,15 +128,6 @@ class SnapshotPrinter {
     );
   }
 
-  /** Yields the znode and its descendants, in the order of the file. */
-  *#walkSubtree(top: ZnodeRef): Generator<ZnodeRef> {
-    const waiting = [top];
-    for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
-      yield ref;
-      for (const child of this.#listChildrenBackwards(ref)) waiting.push(child);
-    }
-  }
-
   #listChildrenBackwards(ref: ZnodeRef): ZnodeRef[] {
     const { store } = this.#tree;
     const children: ZnodeRef[] = [];
@@ -149,11 +135,6 @@ class SnapshotPrinter {
       children.push(child);
     }
     return children.reverse();
-  }
-
-  #print(text: string): void {
-    this.#text += text;
-    if (this.#text.length >= chunkLength) this.end();
   }
 }
 
