@@ -52,10 +52,6 @@ export async function repairData(word: string, { json }: { readonly json?: true 
       ? "Next: start the server"
       : "Next: start all servers. They copy this data, unless one of them has intact data with all of its txns",
   ];
-  writeOut(
-    json
-      ? `${JSON.stringify({ ...found, givenUp: discarded, oldData })}\n`
-      : lines.map((line) => `${line}\n`).join(""),
-  );
+  writeOut(`${json ? JSON.stringify({ ...found, givenUp: discarded, oldData }) : lines.join("\n")}\n`);
   return ExitCode.done;
 }

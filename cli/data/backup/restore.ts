@@ -7,7 +7,6 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { refuseDataInUse } from "../../lib/server_data/data_user.ts";
 import { readExactBackup } from "../../lib/server_data/read_backup.ts";
 import {
-  type DiscardedTxns,
   findDiscardedTxns,
   formatDiscardedTxns,
   replaceWithTree,
@@ -64,9 +63,17 @@ export async function restoreBackup(
     givenUp: findDiscardedTxns(zxid, targets.map(({ old }) => old)),
     oldData: moved,
   };
-  writeOut(
-    json ? `${JSON.stringify(restored)}\n` : formatRestored(restored),
-  );
+  const lines = [
+    `Restored ${restored.znodes} znodes to ${restored.directories.join(", ")}`,
+    `The backup was taken at zxid ${restored.backupZxid}; the new ensemble begins at ${restored.zxid}`,
+    ...(sessions + ephemerals > 0
+      ? [`Left out: ${sessions} sessions and their ${ephemerals} ephemeral znodes`]
+      : []),
+    ...formatDiscardedTxns(restored.givenUp),
+    ...moved.map((directory) => `Old data: ${directory}`),
+    "Next: restore the same file for all other servers, then start them",
+  ];
+  writeOut(`${json ? JSON.stringify(restored) : lines.join("\n")}\n`);
   return ExitCode.done;
 }
 
@@ -83,29 +90,4 @@ export async function refuseIfRunning(targets: readonly ServerStorage[], remedy:
   );
   if (running.size === 0) return;
   throw failure(`Other members of the ensemble are running: ${[...running].join(", ")}. ${remedy}`);
-}
-
-interface Restored {
-  readonly directories: readonly string[];
-  readonly backupZxid: string;
-  readonly zxid: string;
-  readonly znodes: number;
-  readonly closedSessions: number;
-  readonly deletedEphemerals: number;
-  readonly givenUp: DiscardedTxns | undefined;
-  readonly oldData: readonly string[];
-}
-
-function formatRestored(restored: Restored): string {
-  const { directories, backupZxid, zxid, znodes, closedSessions, deletedEphemerals, oldData } = restored;
-  return [
-    `Restored ${znodes} znodes to ${directories.join(", ")}`,
-    `The backup was taken at zxid ${backupZxid}; the new ensemble begins at ${zxid}`,
-    ...(closedSessions + deletedEphemerals > 0
-      ? [`Left out: ${closedSessions} sessions and their ${deletedEphemerals} ephemeral znodes`]
-      : []),
-    ...formatDiscardedTxns(restored.givenUp),
-    ...oldData.map((directory) => `Old data: ${directory}`),
-    "Next: restore the same file for all other servers, then start them",
-  ].map((line) => `${line}\n`).join("");
 }

@@ -50,8 +50,10 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
       const { zxid, znodes } = server === undefined
         ? await saveTree(await load(words[0], flags), file)
         : await fetchSnapshot(server, flags, file);
-      const saved = { file: file.path, zxid: `0x${zxidToHex(zxid)}`, znodes, fileBytes: await file.finish() };
-      writeOut(json ? `${JSON.stringify(saved)}\n` : formatSaved(saved));
+      const fileBytes = await file.finish();
+      const saved = { file: file.path, zxid: `0x${zxidToHex(zxid)}`, znodes, fileBytes };
+      const text = `Saved ${znodes} znodes at zxid ${saved.zxid} in ${file.path} (${formatBytes(fileBytes)})`;
+      writeOut(`${json ? JSON.stringify(saved) : text}\n`);
     } finally {
       file.discard();
     }
@@ -77,9 +79,4 @@ async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<
   );
   while (!bytes.isDone) await file.write(bytes.next());
   return { zxid: tree.lastProcessedZxid, znodes: cursor?.znodes ?? tree.store.size };
-}
-
-function formatSaved(saved: { file: string; zxid: string; znodes: number; fileBytes: number }): string {
-  const { file, zxid, znodes, fileBytes } = saved;
-  return `Saved ${znodes} znodes at zxid ${zxid} in ${file} (${formatBytes(fileBytes)})\n`;
 }

@@ -1,6 +1,5 @@
 import { statSync } from "node:fs";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import type { SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
@@ -22,16 +21,17 @@ export function showBackup(file: string, { json }: { readonly json?: true }): Ex
     digest: isExact === null ? "absent" : isExact ? "matches" : "differs",
     exact: isExact,
   } as const;
-  writeOut(json ? `${JSON.stringify(status)}\n` : formatStatus(status));
+  const rows = [
+    ["file", `${file}, ${formatBytes(status.fileBytes)}`],
+    ["zxid", status.zxid],
+    ["newest change", newestChangeMs === 0 ? "none" : showTime(newestChangeMs)],
+    ["znodes", `${counts.znodes} with ${formatBytes(counts.dataBytes)} of data`],
+    ["sessions", `${counts.sessions} with ${counts.ephemerals} ephemeral znodes`],
+    ["digest", digestTexts[status.digest]],
+  ];
+  const lines = rows.map(([name, value]) => `${name.padEnd(13)}  ${value}`);
+  writeOut(`${json ? JSON.stringify(status) : lines.join("\n")}\n`);
   return isExact === false ? ExitCode.failed : ExitCode.done;
-}
-
-interface BackupStatus extends Omit<SnapshotSummary, "zxid" | "isExact" | "newestChangeMs"> {
-  readonly file: string;
-  readonly fileBytes: number;
-  readonly zxid: string;
-  readonly newestChange: string | null;
-  readonly digest: keyof typeof digestTexts;
 }
 
 const digestTexts = {
@@ -39,16 +39,3 @@ const digestTexts = {
   differs: `differs: ${fuzzyRemedy}`,
   absent: "none in the file. The backup is consistent only if there were no writes while it was taken",
 } as const;
-
-function formatStatus(status: BackupStatus): string {
-  const { file, fileBytes, zxid, newestChange, znodes, dataBytes, sessions, ephemerals, digest } = status;
-  const lines = [
-    ["file", `${file}, ${formatBytes(fileBytes)}`],
-    ["zxid", zxid],
-    ["newest change", newestChange === null ? "none" : showTime(Date.parse(newestChange))],
-    ["znodes", `${znodes} with ${formatBytes(dataBytes)} of data`],
-    ["sessions", `${sessions} with ${ephemerals} ephemeral znodes`],
-    ["digest", digestTexts[digest]],
-  ];
-  return lines.map(([name, value]) => `${name.padEnd(13)}  ${value}\n`).join("");
-}
