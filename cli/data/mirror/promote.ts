@@ -18,6 +18,10 @@ import { replaceWithTree } from "../../lib/server_data/replace_data.ts";
 import { makeMirrorStorage, readSource, removeSource } from "./copy_directory.ts";
 import type { MirrorFlags } from "./run.ts";
 
+const onlyOldDataShowsMismatch =
+  "The copy differed from the source's digest. Only the old data still shows " +
+  "that: keep the source's data, too, until you have compared both";
+
 /**
  * Makes the copy in a directory the data of a new ensemble, and writes its zoo.cfg.
  *
@@ -66,7 +70,18 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
     oldData,
     ...digestDiffers && { digestDiffers },
   };
-  writeOut(flags.json ? `${JSON.stringify(promoted)}\n` : formatPromoted(promoted, servers.length));
+  const start = `zoon server ${quoteForShell(zooCfg)}`;
+  const lines = [
+    `The copy in ${directory} is a new ensemble: ${promoted.znodes} znodes, up to zxid ${copied} of the source`,
+    `It begins at ${promoted.zxid}. Clients that reach it before their session times out keep their session`,
+    ...oldData.map((path) => `Old data, which you ${digestDiffers ? "should keep" : "may remove"}: ${path}`),
+    ...digestDiffers ? [onlyOldDataShowsMismatch] : [],
+    servers.length === 0
+      ? `Next: ${start}`
+      : `Next: copy ${directory} to the same place on each of the ${servers.length} machines, ` +
+        `write the number of its server.N line into ${directory}/myid there, and start all: ${start}`,
+  ];
+  writeOut(`${flags.json ? JSON.stringify(promoted) : lines.join("\n")}\n`);
   return ExitCode.done;
 }
 
@@ -98,35 +113,4 @@ function formatZooCfg(
     ...servers,
   ];
   return lines.map(({ key, value }) => `${key}=${escapeValue(value)}\n`).join("");
-}
-
-interface Promoted {
-  readonly directory: string;
-  readonly copiedZxid: string;
-  readonly zxid: string;
-  readonly znodes: number;
-  readonly config: string;
-  readonly oldData: readonly string[];
-  readonly digestDiffers?: true;
-}
-
-const onlyOldDataShowsMismatch =
-  "The copy differed from the source's digest. Only the old data still shows " +
-  "that: keep the source's data, too, until you have compared both";
-
-function formatPromoted(
-  { directory, copiedZxid, zxid, znodes, config, oldData, digestDiffers }: Promoted,
-  servers: number,
-): string {
-  const start = `zoon server ${quoteForShell(config)}`;
-  return [
-    `The copy in ${directory} is a new ensemble: ${znodes} znodes, up to zxid ${copiedZxid} of the source`,
-    `It begins at ${zxid}. Clients that reach it before their session times out keep their session`,
-    ...oldData.map((path) => `Old data, which you ${digestDiffers ? "should keep" : "may remove"}: ${path}`),
-    ...digestDiffers ? [onlyOldDataShowsMismatch] : [],
-    servers === 0
-      ? `Next: ${start}`
-      : `Next: copy ${directory} to the same place on each of the ${servers} machines, write the number of its server.N ` +
-        `line into ${directory}/myid there, and start all: ${start}`,
-  ].map((line) => `${line}\n`).join("");
 }

@@ -52,9 +52,8 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
   const [source, directory] = words;
   const stopped = Promise.withResolvers<string>();
   onStopRequest(false, stopped.resolve);
-  const examined = await Promise.race([checkSourceAndDirectory(source, directory), stopped.promise]);
-  if (typeof examined === "string") process.exit(ExitCode.done);
-  const { membership } = examined;
+  const membership = await Promise.race([checkSourceAndDirectory(source, directory), stopped.promise]);
+  if (typeof membership === "string") process.exit(ExitCode.done);
   const client = port === undefined ? undefined : { host, port };
   const config = buildMirrorConfig({ directory, membership, file, client });
   writeSource(directory, source);
@@ -88,10 +87,7 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
  *
  * @returns The members, if the source tells them. @throws {CliError} If the directory has other data.
  */
-async function checkSourceAndDirectory(
-  source: string,
-  directory: string,
-): Promise<{ readonly membership: Membership | undefined }> {
+async function checkSourceAndDirectory(source: string, directory: string): Promise<Membership | undefined> {
   const { servers, chroot } = readConnectionString(source);
   if (chroot !== "") {
     throw wrongUsage(`name the servers without a path: ${source}. A mirror always copies all znodes`);
@@ -114,7 +110,7 @@ async function checkSourceAndDirectory(
     if (copy !== undefined && !("problem" in copy)) {
       await requireSameEnsemble(client, directory, copy, isSameSource);
     }
-    return { membership };
+    return membership;
   });
 }
 
