@@ -45,70 +45,46 @@ export function* compareTrees(
   path: string,
   withStats = false,
 ): Generator<Difference> {
-  const comparison = new Comparison(new Side(before, withStats), new Side(after, withStats));
-  const waiting = [comparison.findPair(path)];
+  const [old, now] = [new Side(before, withStats), new Side(after, withStats)];
+  const top = { path, before: before.store.findPath(path), after: after.store.findPath(path) };
+  const waiting: Pair[] = [{ ...top, differs: isDifferent(old, top.before, now, top.after) }];
   for (let pair = waiting.pop(); pair !== undefined; pair = waiting.pop()) {
-    if (pair.differs) yield comparison.buildDifference(pair);
-    for (const each of comparison.listChildPairs(pair)) waiting.push(each);
+    if (pair.differs) {
+      yield { path: pair.path, before: old.readState(pair.before), after: now.readState(pair.after) };
+    }
+    for (const each of listChildPairs(old, now, pair)) waiting.push(each);
   }
 }
 
-class Comparison {
-  readonly #old: Side;
-  readonly #now: Side;
-
-  constructor(old: Side, now: Side) {
-    this.#old = old;
-    this.#now = now;
+/**
+ * @returns Children that differ or have children, the last name first. The others, usually most, are not
+ *   worth a path string.
+ */
+function listChildPairs(old: Side, now: Side, parent: Pair): Pair[] {
+  const [oldStore, newStore] = [old.tree.store, now.tree.store];
+  const pairs: Pair[] = [];
+  let shared = 0;
+  for (let after = now.firstChildOf(parent.after); after !== noZnode; after = newStore.nextSiblingOf(after)) {
+    const before = parent.before === noZnode ? noZnode : now.findCounterpart(old, after);
+    if (before !== noZnode) shared++;
+    const differs = isDifferent(old, before, now, after);
+    const isLeaf = now.firstChildOf(after) === noZnode && old.firstChildOf(before) === noZnode;
+    if (differs || !isLeaf) pairs.push({ path: newStore.pathOf(after), before, after, differs });
   }
-
-  findPair(path: string): Pair {
-    const [before, after] = [this.#old.tree.store.findPath(path), this.#now.tree.store.findPath(path)];
-    return { path, before, after, differs: this.#differ(before, after) };
-  }
-
-  buildDifference({ path, before, after }: Pair): Difference {
-    return { path, before: this.#old.readState(before), after: this.#now.readState(after) };
-  }
-
-  /**
-   * @returns Children that differ or have children, the last name first. The others, usually most, are not
-   *   worth a path string.
-   */
-  listChildPairs(parent: Pair): Pair[] {
-    const [old, now] = [this.#old.tree.store, this.#now.tree.store];
-    const pairs: Pair[] = [];
-    let shared = 0;
-    for (
-      let after = this.#now.firstChildOf(parent.after);
-      after !== noZnode;
-      after = now.nextSiblingOf(after)
-    ) {
-      const before = parent.before === noZnode ? noZnode : this.#now.findCounterpart(this.#old, after);
-      if (before !== noZnode) shared++;
-      const differs = this.#differ(before, after);
-      const isLeaf = now.firstChildOf(after) === noZnode && this.#old.firstChildOf(before) === noZnode;
-      if (differs || !isLeaf) pairs.push({ path: now.pathOf(after), before, after, differs });
+  if (parent.before !== noZnode && oldStore.numChildrenOf(parent.before) > shared) {
+    for (let ref = old.firstChildOf(parent.before); ref !== noZnode; ref = oldStore.nextSiblingOf(ref)) {
+      if (old.findCounterpart(now, ref) !== noZnode) continue;
+      pairs.push({ path: oldStore.pathOf(ref), before: ref, after: noZnode, differs: true });
     }
-    if (parent.before !== noZnode && old.numChildrenOf(parent.before) > shared) {
-      for (
-        let before = old.firstChildOf(parent.before);
-        before !== noZnode;
-        before = old.nextSiblingOf(before)
-      ) {
-        if (this.#old.findCounterpart(this.#now, before) !== noZnode) continue;
-        pairs.push({ path: old.pathOf(before), before, after: noZnode, differs: true });
-      }
-    }
-    return pairs.sort((one, other) => one.path < other.path ? 1 : -1);
   }
+  return pairs.sort((one, other) => one.path < other.path ? 1 : -1);
+}
 
-  #differ(before: ZnodeRef, after: ZnodeRef): boolean {
-    if (before === noZnode || after === noZnode) return before !== after;
-    return this.#old.formatAcl(before) !== this.#now.formatAcl(after) ||
-      this.#old.isEphemeral(before) !== this.#now.isEphemeral(after) ||
-      Buffer.compare(this.#old.viewContent(before), this.#now.viewContent(after)) !== 0;
-  }
+function isDifferent(old: Side, before: ZnodeRef, now: Side, after: ZnodeRef): boolean {
+  if (before === noZnode || after === noZnode) return before !== after;
+  return old.formatAcl(before) !== now.formatAcl(after) ||
+    old.isEphemeral(before) !== now.isEphemeral(after) ||
+    Buffer.compare(old.viewContent(before), now.viewContent(after)) !== 0;
 }
 
 const extendedTypes = { extendedTypes: true, emulate353Ttl: false };
