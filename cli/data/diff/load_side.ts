@@ -155,7 +155,7 @@ async function readEnsemble(
   flags: SideFlags,
   withLogins: boolean,
 ): Promise<Side> {
-  const client = await openSession(servers, {
+  await using client = await openSession(servers, {
     ...readCredentials(flags),
     // A single server may be a mirror, which is read-only. Among several, a read-only one is cut off and
     // would show old data.
@@ -182,8 +182,6 @@ async function readEnsemble(
     return { tree, logins, hidesKinds: znodes.every(({ kind }) => kind === undefined) };
   } catch (error) {
     throw error instanceof ZkError ? failure(`${servers}: ${error.path ?? path}: ${error.reason}`) : error;
-  } finally {
-    await client.close();
   }
 }
 

@@ -45,14 +45,10 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   if (tree.store.findPath(oldPath) === noZnode) {
     throw failure(`${file} has no znode ${oldPath}`);
   }
-  const client = await openSessionFromFlags(flags);
-  try {
-    await restorePath(client, tree, { servers, path, to }, {
-      existing: flags.missing ? "keep" : "replace",
-      deleteOthers: flags.delete === true,
-    }, flags);
-  } finally {
-    await client.close();
-  }
+  await using client = await openSessionFromFlags(flags);
+  await restorePath(client, tree, { servers, path, to }, {
+    existing: flags.missing ? "keep" : "replace",
+    deleteOthers: flags.delete === true,
+  }, flags);
   return ExitCode.done;
 }

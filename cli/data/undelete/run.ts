@@ -37,12 +37,8 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   const top = tree.store.findPath(oldPath);
   if (top === noZnode) throw failure(`${oldPath} did not exist at ${flags.at}`);
   if (readZnodeContent(tree, top, "") === null) throw ephemeralError(oldPath);
-  const client = await openSessionFromFlags(flags);
-  try {
-    await restorePath(client, tree, { servers, path, to }, { existing: "keep" }, flags);
-  } finally {
-    await client.close();
-  }
+  await using client = await openSessionFromFlags(flags);
+  await restorePath(client, tree, { servers, path, to }, { existing: "keep" }, flags);
   return ExitCode.done;
 }
 
