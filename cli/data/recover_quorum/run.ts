@@ -1,3 +1,4 @@
+import { splitCommaList } from "../../../src/base/text.ts";
 import { chooseBestData } from "../../../src/consensus/data_order.ts";
 import { lacksCommitted } from "../../../src/consensus/history.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
@@ -103,9 +104,8 @@ function listAllMembers(listed: Membership, sources: readonly Source[]): Ensembl
 }
 
 function readIds(text = ""): ReadonlySet<ServerId> {
-  const ids = text.split(",").map((id) => id.trim()).filter((id) => id !== "");
-  const wrong = ids.find((id) => !/^[0-9]{1,15}$/.test(id));
-  if (wrong !== undefined) {
+  const ids = splitCommaList(text);
+  if (ids.some((id) => !/^[0-9]{1,15}$/.test(id))) {
     throw wrongUsage(`--lost ${text} must be server ids, such as 2,3`);
   }
   return new Set(ids.map(Number));

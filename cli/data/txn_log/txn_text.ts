@@ -39,12 +39,8 @@ function formatTxnBody(txn: TxnBody): string {
     return txn.txns.map((part) => `${formatTxnType(part.type)}:${formatTxnBody(part)}`).join(";");
   }
   const values = txn as unknown as Readonly<Record<string, Parameters<typeof formatFieldValue>[0]>>;
-  return lookUpTxnType(txn.type)!.fields.map(([name]) =>
-    formatFieldValue(values[name], records.has(txn.type))
-  )
-    .join(
-      ",",
-    );
+  const isRecord = records.has(txn.type);
+  return lookUpTxnType(txn.type)!.fields.map(([name]) => formatFieldValue(values[name], isRecord)).join(",");
 }
 
 function formatFieldValue(

@@ -2,8 +2,7 @@
 import { DiskError } from "../../../src/base/disk.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
-import { JuteReader } from "../../../src/jute/reader.ts";
-import { decodeTxnHeader } from "../../../src/protocol/txn.ts";
+import { txnTimeOf } from "../../../src/protocol/txn.ts";
 import { findMember } from "../../../src/quorum/membership.ts";
 import { isDamage } from "../../../src/storage/errors.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
@@ -60,9 +59,7 @@ function readLastTxnTimeMs({ dirs: { logs }, config }: ServerStorage): number | 
       logger: silentLogger,
       entryBytesMax: config.limits.fieldBytesMax,
     });
-    while (reader.next()) {
-      ({ timeMs } = decodeTxnHeader(new JuteReader(reader.bytes, reader.start, reader.end)));
-    }
+    while (reader.next()) timeMs = txnTimeOf(reader.bytes, reader.start);
   } catch (error) {
     // The command reports damage and disk errors when it reads the data.
     if (!isDamage(error) && !(error instanceof DiskError)) throw error;
