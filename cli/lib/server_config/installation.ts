@@ -12,6 +12,7 @@ import { findInstalledZooCfg } from "../connect/which_server/installed_config.ts
 import { collectConfigSources } from "./config_sources.ts";
 import { writeErr } from "../kit/output.ts";
 import { isSameDirectory } from "./same_directory.ts";
+import type { ConfigFlags } from "./server_flags.ts";
 
 const bitnami = "/opt/bitnami/zookeeper/conf";
 
@@ -78,9 +79,14 @@ export function readEnvFileVariable(name: string, zooCfg?: string): string | und
   return process.env[name] || undefined;
 }
 
-function readConfig<T>(zooCfg: string, read: (sources: ConfigSources) => T): T {
+/** @throws {CliError} If `read` finds the configuration invalid. */
+export function readConfig<T>(
+  zooCfg: string | undefined,
+  read: (sources: ConfigSources) => T,
+  flags?: ConfigFlags,
+): T {
   try {
-    return read(collectConfigSources(zooCfg));
+    return read(collectConfigSources(zooCfg, flags));
   } catch (error) {
     if (error instanceof ConfigError) throw wrongUsage(error.message);
     throw error;
@@ -105,19 +111,23 @@ export function readDataDirSetting(zooCfg: string): string {
   return readZooCfgValues(zooCfg).dataDir ?? loadZooCfg(zooCfg).storage.dataDir;
 }
 
+/** @returns Undefined if the zoo.cfg is missing, cannot be read, or has no valid `dataDir`. */
+export function readDataDirLeniently(zooCfg: string): string | undefined {
+  try {
+    return readZooCfgValues(zooCfg).dataDir;
+  } catch (error) {
+    if (error instanceof CliError) return undefined;
+    throw error;
+  }
+}
+
 /**
  * @param installed The zoo.cfg of the installed server.
  * @returns The zoo.cfg that names this data directory; undefined if it is in none of the usual places.
  */
 export function findZooCfgOfData(dataDir: string, installed = findInstalledZooCfg()): string | undefined {
   return [installed, resolveConfigPath(), resolve(dataDir, "..", "zoo.cfg")].find((path) => {
-    try {
-      const named = path === undefined ? undefined : readZooCfgValues(path).dataDir;
-      return named !== undefined && isSameDirectory(named, dataDir);
-    } catch (error) {
-      // The file is missing, or may belong to another server.
-      if (error instanceof CliError) return false;
-      throw error;
-    }
+    const named = path === undefined ? undefined : readDataDirLeniently(path);
+    return named !== undefined && isSameDirectory(named, dataDir);
   });
 }

@@ -11,7 +11,6 @@ import type { Logger } from "../../../src/base/log.ts";
 import { describeSocketError } from "../../../src/io/network/private_socket.ts";
 import type { RunningServer } from "../../../src/io/serve.ts";
 import { openBuiltInConsole } from "./built_in_console.ts";
-import { failure, wrongUsage } from "../kit/errors.ts";
 
 const loopback = "127.0.0.1";
 
@@ -22,17 +21,15 @@ export interface ConsolePortOptions {
   readonly logger: Logger;
 }
 
-/**
- * Opens the console's port.
- * @throws {CliError} If the port cannot be opened, or the server has no port for clients.
- */
+/** Opens the console's port. If that fails, the server warns and serves its clients anyway. */
 export async function openConsolePort(
   server: RunningServer,
   { port, mayWrite, storage, logger }: ConsolePortOptions,
-): Promise<{ close(): void }> {
-  if (server.port === undefined) {
-    throw wrongUsage("--console needs a plaintext client port: set clientPort");
-  }
+): Promise<{ close(): void } | undefined> {
+  const giveUp = (error: string): undefined => {
+    logger.warn("The console's port cannot be opened; the server runs without it", { error });
+  };
+  if (server.port === undefined) return giveUp("--console needs a plaintext client port: set clientPort");
   const isAnywhere = server.address === undefined || server.address === "0.0.0.0" || server.address === "::";
   const serverAddress = formatHostAndPort(isAnywhere ? loopback : server.address!, server.port);
   const onStartFailure = (reason: string) => logger.warn("The console cannot be started", { reason });
@@ -50,9 +47,8 @@ export async function openConsolePort(
     },
     onFailure: (code, reason) => logger.warn("The console process exited", { code, reason }),
     onStartFailure,
-  }).catch((error: Error) => {
-    throw failure(`--console ${port}: ${error.message}`);
-  });
+  }).catch((error: Error) => giveUp(`--console ${port}: ${error.message}`));
+  if (console === undefined) return undefined;
   logger.info("Console open", { address: console.url, access: mayWrite ? "may write" : "reads only" });
   return console;
 }

@@ -1,7 +1,7 @@
 import type { ServerMode } from "../../../src/admin/status_view.ts";
 import { formatHostAndPort, isLoopback, isNumeric } from "../../../src/base/host.ts";
 import type { Logger } from "../../../src/base/log.ts";
-import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
+import { type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { openStderrLog } from "../../../src/io/stderr_log.ts";
 import { chooseListenAddress } from "../../../src/io/network/address.ts";
@@ -12,7 +12,7 @@ import { operatorSignals } from "../../../src/io/process/operator_signals.ts";
 import type { Notify } from "../../../src/io/process/service_manager.ts";
 import { processStatus } from "../../../src/io/process/process_info.ts";
 import { type RunningServer, serve } from "../../../src/io/serve.ts";
-import { collectConfigSources } from "../server_config/config_sources.ts";
+import { readConfig } from "../server_config/installation.ts";
 import { readWorkers, warnOfManyWorkers } from "./workers.ts";
 import { findVolatileDirectories } from "../kit/files/emptied_directory.ts";
 import { ExitCode, wrongUsage } from "../kit/errors.ts";
@@ -188,10 +188,7 @@ class ServiceStatus {
   }
 }
 
-/**
- * Opens the port of the console if `--console` is given. If the port is taken, the server warns and serves
- * its clients anyway.
- */
+/** Opens the port of the console if `--console` is given. */
 async function openConsole(
   server: RunningServer,
   { storage }: ServerConfig,
@@ -200,23 +197,11 @@ async function openConsole(
 ): Promise<{ close(): void } | undefined> {
   if (port === undefined) return undefined;
   const { openConsolePort } = await import("./console_port.ts");
-  const options = { port, mayWrite: consoleWrite === true, storage, logger };
-  return await openConsolePort(server, options).catch((error: Error) => {
-    logger.warn("The console's port cannot be opened; the server runs without it", {
-      error: error.message,
-    });
-    return undefined;
-  });
+  return await openConsolePort(server, { port, mayWrite: consoleWrite === true, storage, logger });
 }
 
 function load(file: string | undefined, flags: ServerFlags): LoadedConfig {
-  let loaded: LoadedConfig;
-  try {
-    loaded = loadServerConfig(collectConfigSources(file, flags));
-  } catch (error) {
-    if (error instanceof ConfigError) throw wrongUsage(error.message);
-    throw error;
-  }
+  const loaded = readConfig(file, loadServerConfig, flags);
   const useless = loaded.config.ensemble === undefined &&
     loaded.notices.find(({ message }) => message === noClients);
   if (useless) {

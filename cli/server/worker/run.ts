@@ -23,9 +23,11 @@ export async function runServerWorker(): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, end);
   // `systemctl kill` and `pkill` send a signal to all processes. Only the main process acts on these.
   for (const signal of ["SIGHUP", ...operatorSignals] as const) process.on(signal, () => {});
-  const settings = await readAndCheckSettings(() => {
+  const settings = await readWorkerSettings(() => {
     isOver = true;
     end();
+  }).catch((error: Error) => {
+    throw wrongUsage(`server-worker is started by "zoon server --workers N" only: ${error.message}`);
   });
   const { logger: sink, drain } = openStderrLog(settings.logLevel, settings.logFormat);
   const logger = createWorkerLogger(sink, settings.index);
@@ -55,15 +57,5 @@ async function serveUntil(
     // A certificate may be half renewed. The main process then starts another worker.
     if (error instanceof ConfigError) return error;
     throw error;
-  }
-}
-
-async function readAndCheckSettings(onEnd: () => void): Promise<WorkerSettings> {
-  try {
-    return await readWorkerSettings(onEnd);
-  } catch (error) {
-    throw wrongUsage(
-      `server-worker is started by "zoon server --workers N" only: ${(error as Error).message}`,
-    );
   }
 }

@@ -34,6 +34,7 @@ import {
   findInstallationRoot,
   hasOwnConf,
   loadZooCfg,
+  readDataDirLeniently,
   readDataDirSetting,
   readEnvFileVariable,
   readZooCfgValues,
@@ -87,16 +88,6 @@ export async function runZkServer(
   }
 }
 
-/** @returns Undefined if zoo.cfg cannot be read. With `ZOOPIDFILE`, `stop` works without it. */
-function readDataDirLeniently(zooCfg: string): string | undefined {
-  try {
-    return readZooCfgValues(zooCfg).dataDir;
-  } catch (error) {
-    if (error instanceof CliError) return undefined;
-    throw error;
-  }
-}
-
 function buildServerCommand(zooCfg: string): string[] {
   return [...getOwnCommand(), "server", `--main-class=${mainClass}`, zooCfg];
 }
@@ -137,6 +128,7 @@ function readPidFile(path: string): number | undefined {
  * @returns The process of the server; undefined if it does not run.
  */
 function findServerPid(pid: number, zooCfg: string, pidFile: string): number | undefined {
+  // With `ZOOPIDFILE`, `stop` works without a readable zoo.cfg.
   const dataDir = readDataDirLeniently(zooCfg);
   if (dataDir !== undefined && isLockedHere(dataDir)) {
     const holder = findLockHolderPid(dataDir);
