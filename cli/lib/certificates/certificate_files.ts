@@ -68,9 +68,9 @@ export class CertificateFiles {
   readonly #directory: string;
   readonly #signer: Authority;
 
-  private constructor(directory: string, authority: CertificateFile, signer: Authority) {
+  private constructor(directory: string, signer: Authority, pem: string, state: CertificateFile["state"]) {
     this.#directory = directory;
-    this.authority = authority;
+    this.authority = describeCertificateFile(join(directory, "ca.pem"), pem, state);
     this.#signer = signer;
   }
 
@@ -86,31 +86,23 @@ export class CertificateFiles {
     const until = daysFromNow(authorityDays);
     if (missing.length === 2) {
       const { Authority } = await signing();
-      const { authority, files } = await Authority.make(`Zoon CA ${makeRandomSuffix()}`, until);
+      // A random suffix tells several CAs in one trust store apart.
+      const { authority, files } = await Authority.make(`Zoon CA ${crypto.randomUUID().slice(0, 4)}`, until);
       makeDirectory(directory);
       writePemFile(keyPath, files.key, 0o600);
       writePemFile(path, files.certificate, 0o644);
-      return new CertificateFiles(
-        directory,
-        describeCertificateFile(path, files.certificate, "new"),
-        authority,
-      );
+      return new CertificateFiles(directory, authority, files.certificate, "new");
     }
     if (missing.length === 1) {
       throw failure(`${missing[0]} is missing: signing needs both ${path} and ${keyPath}`);
     }
     const signer = await openAuthority(path, keyPath);
-    const found = new CertificateFiles(
-      directory,
-      describeCertificateFile(path, readPemFile(path), "kept"),
-      signer,
-    );
+    const found = new CertificateFiles(directory, signer, readPemFile(path), "kept");
     if (renew && signer.expires < daysFromNow(days)) {
       const renewed = await signer.renew(until);
       if (renewed !== undefined) {
         writePemFile(path, renewed.certificate, 0o644);
-        const file = describeCertificateFile(path, renewed.certificate, "renewed");
-        return new CertificateFiles(directory, file, renewed.authority);
+        return new CertificateFiles(directory, renewed.authority, renewed.certificate, "renewed");
       }
     }
     if (signer.expires > new Date()) return found;
@@ -198,11 +190,6 @@ async function openAuthority(path: string, keyPath: string): Promise<Authority> 
 /** Replaces the `:` of an IPv6 address and the `*` of a wildcard, which some file systems forbid. */
 export function toSafeFileName(name: string): string {
   return name.replaceAll(":", "-").replaceAll("*", "_");
-}
-
-/** @returns A random suffix for a CA's name, so that several CAs in one trust store can be told apart. */
-function makeRandomSuffix(): string {
-  return crypto.randomUUID().slice(0, 4);
 }
 
 /** Describes a certificate file. @throws {CliError} */
