@@ -192,7 +192,7 @@ function buildSettingLines(variables: Variables): string[] {
 function readExtraConfigLines(variables: Variables): string[] {
   const named = variables.names.filter((name) => /^ZOO_CFG_(?!EXTRA(?:_FILE)?$)/.test(name))
     .map((name) => `${name.slice("ZOO_CFG_".length).replaceAll("_", ".")}=${variables.get(name) ?? ""}`);
-  return [...named, ...splitWords(variables.get("ZOO_CFG_EXTRA") ?? "")];
+  return [...named, ...variables.get("ZOO_CFG_EXTRA")?.match(/\S+/g) ?? []];
 }
 
 export function readId(variables: Variables): ContainerId {
@@ -233,8 +233,4 @@ function buildServerLines(variables: Variables, clientPort: string, warnings: st
     }
     return `server.${id}=${address}${name === "ZOO_SERVERS" ? `;${clientPort}` : ""}`;
   });
-}
-
-function splitWords(text: string): string[] {
-  return text.split(/\s+/).filter((word) => word !== "");
 }
