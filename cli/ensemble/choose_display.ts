@@ -1,10 +1,11 @@
 import { isInBackground } from "../lib/user_command/job_control.ts";
 import { getProgramName, getProgramNameForAnyDirectory } from "../lib/kit/self.ts";
 import { chooseStyler, supportsCursorMovement } from "../lib/kit/text/style.ts";
+import type { Banner } from "./banner.ts";
 import { formatTlsFlags } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import type { Display } from "./launcher_event.ts";
-import { connectionString, countLayoutVoters, type Layout } from "../lib/local_ensemble/layout.ts";
+import { connectionString, countLayoutVoters } from "../lib/local_ensemble/layout.ts";
 import { LiveDisplay } from "./live_display.ts";
 import { formatExampleCommands } from "./next_steps.ts";
 import { createJsonDisplay, createPlainDisplay } from "./line_displays.ts";
@@ -12,12 +13,7 @@ import { createJsonDisplay, createPlainDisplay } from "./line_displays.ts";
 /** @returns Lines of JSON with `--json`, a live table on a terminal, else lines of text. */
 export function chooseDisplay(
   flags: EnsembleFlags,
-  { layout, dataDir, isSecure, consoleUrl }: {
-    readonly layout: Layout;
-    readonly dataDir: string;
-    readonly isSecure: boolean;
-    readonly consoleUrl: string | undefined;
-  },
+  { layout, dataDir, isSecure, consoleUrl }: Omit<Banner, "zoon">,
   write: (text: string) => void,
 ): Display {
   if (flags.json === true) return createJsonDisplay(write);

@@ -134,7 +134,7 @@ function defineEnsembleStatus() {
     "status",
     "\nExit code: 0 if there is a leader, else 1.\n",
   )
-    .action((flags) => runControlCommand(flags, ({ showEnsemble }, dataDir) => showEnsemble(dataDir)));
+    .action((flags) => runControlCommand(flags, (orders, dataDir) => orders.showEnsemble(dataDir)));
 }
 
 function defineActionCommand(action: ServerAction) {
@@ -150,16 +150,14 @@ function defineActionCommand(action: ServerAction) {
   return command.action((servers, flags: OrderFlags) =>
     runControlCommand(
       flags,
-      ({ runServerAction }, dataDir) => runServerAction(dataDir, action, servers, flags.delay),
+      (orders, dataDir) => orders.runServerAction(dataDir, action, servers, flags.delay),
     )
   );
 }
 
 function defineEnsembleDown() {
   return defineControlCommand("down", "Stop the whole ensemble", "down")
-    .action((flags) =>
-      runControlCommand(flags, ({ stopLocalEnsemble: takeDown }, dataDir) => takeDown(dataDir))
-    );
+    .action((flags) => runControlCommand(flags, (orders, dataDir) => orders.stopLocalEnsemble(dataDir)));
 }
 
 interface OrderFlags {

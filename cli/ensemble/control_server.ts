@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { createServer, type Server, type Socket } from "node:net";
+import { createServer, type Socket } from "node:net";
 import { readLine, toSocketAddress } from "../lib/connect/which_server/launcher_socket.ts";
 import {
   type ControlReply,
@@ -10,30 +10,25 @@ import {
 /** How long the launcher waits for pending replies when it exits, in ms. */
 const lastAnswersMs = 1_000;
 
-/** The launcher's socket for commands from other terminals. */
-export interface ControlServer {
-  /** Removes the socket, after a short wait for pending answers. */
-  close(): Promise<void>;
-}
-
 /**
  * Listens for commands on a Unix socket. It replaces a socket that an earlier launcher left: the caller holds
  * the lock of the directory, so no other launcher is running.
  *
  * @param handle Carries out a command. Must not reject.
+ * @returns `close` removes the socket, after a short wait for pending answers.
  * @throws {Error} If the socket cannot be created.
  */
 export async function serveControl(
   path: string,
   handle: (request: ControlRequest) => Promise<ControlReply>,
-): Promise<ControlServer> {
+): Promise<{ close(): Promise<void> }> {
   rmSync(path, { force: true });
   const pending = new Set<Promise<void>>();
   const server = createServer((socket) => {
     const work = serveConnection(socket, handle).finally(() => pending.delete(work));
     pending.add(work);
   });
-  await listenOnSocket(server, toSocketAddress(path));
+  await new Promise<void>((done, fail) => server.once("error", fail).listen(toSocketAddress(path), done));
   return {
     async close() {
       server.close();
@@ -41,13 +36,6 @@ export async function serveControl(
       rmSync(path, { force: true });
     },
   };
-}
-
-function listenOnSocket(server: Server, path: string): Promise<void> {
-  return new Promise((done, fail) => {
-    server.once("error", fail);
-    server.listen(path, done);
-  });
 }
 
 /** Resolves once the answer is sent, or the client has disconnected. */

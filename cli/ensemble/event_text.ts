@@ -53,7 +53,6 @@ function formatServerState({ id, state, reason, zxid }: LocalServerView, paint: 
 
 function formatEventTime(wallMs: number): string {
   const time = new Date(wallMs);
-  const two = (value: number) => String(value).padStart(2, "0");
-  const clock = [time.getHours(), time.getMinutes(), time.getSeconds()].map(two).join(":");
+  const clock = time.toTimeString().slice(0, "hh:mm:ss".length);
   return `${clock}.${String(time.getMilliseconds()).padStart(3, "0")}`;
 }

@@ -26,6 +26,8 @@ const noLeaderNoticeMs = 15_000;
 /** How long to wait for a server to stop, in ms. When the whole ensemble stops, slower servers are killed. */
 const stopMaxMs = 10_000;
 
+const beingStopped = "the ensemble is being stopped";
+
 export interface LauncherOptions {
   readonly layout: Layout;
   /** The directory as the user typed it. */
@@ -43,8 +45,8 @@ export class Launcher {
   readonly #ensemble: LocalEnsemble<ServerProcess>;
   readonly #monitor: Monitor;
   readonly #done = Promise.withResolvers<"stopped" | "failed">();
-  /** Callbacks that run after every change, until they return true. */
-  readonly #waiting = new Set<() => boolean>();
+  /** Callbacks that run after every change. */
+  readonly #waiting = new Set<() => void>();
   #leaderSeenAt: number | undefined;
   /** The latest epoch whose election details have been requested from the leader. */
   #explainedEpoch = 0;
@@ -103,17 +105,12 @@ export class Launcher {
         await this.stop("zoon ensemble down");
         return { kind: "down" };
       default: {
-        const chosen = this.#chooseTargetServers(request.command, request.nodes);
+        const { command, nodes, delayMs } = request;
+        const chosen = this.#chooseTargetServers(command, nodes);
         if (typeof chosen === "string") return { kind: "refused", message: chosen };
-        if (this.#stopping !== undefined) {
-          return { kind: "refused", message: "the ensemble is being stopped" };
-        }
-        return {
-          kind: "results",
-          results: await Promise.all(
-            chosen.map((id) => this.#runAction(request.command, id, request.delayMs)),
-          ),
-        };
+        if (this.#stopping !== undefined) return { kind: "refused", message: beingStopped };
+        const results = await Promise.all(chosen.map((id) => this.#runAction(command, id, delayMs)));
+        return { kind: "results", results };
       }
     }
   }
@@ -122,83 +119,64 @@ export class Launcher {
   #chooseTargetServers(action: ServerAction, words: readonly string[]): readonly number[] | string {
     const state = undoneStates[action];
     if (words.length > 0 || state === undefined) return findNamedServers(words, this.#monitor.views);
-    const ids = this.#ensemble.ids.filter((id) =>
-      explainWhyNotPossible(action, this.#ensemble.member(id), this.#viewOf(id)) === undefined
-    );
+    const ids = this.#ensemble.ids.filter((id) => this.#findRefusal(action, id) === undefined);
     return ids.length > 0 ? ids : `no server is ${state}`;
   }
 
+  #findRefusal(action: ServerAction, id: number): string | undefined {
+    return explainWhyNotPossible(action, this.#ensemble.member(id), this.#monitor.viewOf(id));
+  }
+
   async #runAction(action: ServerAction, id: number, delayMs = fsyncDelayMs.default): Promise<ActionResult> {
-    const server = this.#ensemble.member(id);
-    const refusal = explainWhyNotPossible(action, server, this.#viewOf(id));
+    const refusal = this.#findRefusal(action, id);
     if (refusal !== undefined) return { node: id, done: false, message: refusal };
     this.#ordered = true;
+    const server = this.#ensemble.member(id);
+    const succeed = (outcome: string) => ({ node: id, done: true, message: `server ${id} ${outcome}` });
+    const fail = (outcome: string) => ({ ...succeed(outcome), done: false });
     switch (action) {
       case "kill":
         await server.end();
-        return { node: id, done: true, message: `server ${id} is killed` };
+        return succeed("is killed");
       case "stop":
-        if (await awaitWithTimeout(server.end("SIGTERM").then(() => true), stopMaxMs)) {
-          return { node: id, done: true, message: `server ${id} is stopped` };
-        }
-        return {
-          node: id,
-          done: false,
-          message: `server ${id} has not stopped within ${stopMaxMs / 1000} s; use kill to force it`,
-        };
+        return await awaitWithTimeout(server.end("SIGTERM").then(() => true), stopMaxMs)
+          ? succeed("is stopped")
+          : fail(`has not stopped within ${stopMaxMs / 1000} s; use kill to force it`);
       case "pause":
         server.pause();
         this.#monitor.checkNow(id);
-        if (!server.isPaused) return { node: id, done: false, message: `server ${id} cannot be paused` };
-        return { node: id, done: true, message: `server ${id} is paused` };
+        return server.isPaused ? succeed("is paused") : fail("cannot be paused");
       case "resume":
         server.resume();
         this.#monitor.checkNow(id);
-        return { node: id, done: true, message: `server ${id} is resumed` };
+        return succeed("is resumed");
       case "cut":
       case "heal":
         server.setCut(action === "cut");
         this.#monitor.checkNow(id);
-        return {
-          node: id,
-          done: true,
-          message: `server ${id} ${action === "cut" ? "is cut off from" : "is reconnected to"} the others`,
-        };
+        return succeed(action === "cut" ? "is cut off from the others" : "is reconnected to the others");
       case "slow":
-      case "fast": {
+      case "fast":
         server.delayFsyncs(action === "slow" ? delayMs : 0);
         this.#monitor.checkNow(id);
-        const disk = action === "slow"
-          ? `a slow disk: each fsync takes ${delayMs} ms longer`
-          : "its normal disk again";
-        return { node: id, done: true, message: `server ${id} has ${disk}` };
-      }
+        return action === "slow"
+          ? succeed(`has a slow disk: each fsync takes ${delayMs} ms longer`)
+          : succeed("has its normal disk again");
       case "start": {
         // The monitor would mistake any other process on this port for the server.
-        const { layout } = this.#options;
-        const [busy] = await findBusyPorts({
-          ...layout,
-          nodes: layout.nodes.filter((plan) => plan.id === id),
-        });
-        if (busy !== undefined) {
-          return { node: id, done: false, message: `server ${id} cannot start: ${describeBusyPort(busy)}` };
-        }
-        const late = this.#stopping === undefined
-          ? explainWhyNotPossible(action, server, this.#viewOf(id))
-          : "the ensemble is being stopped";
+        const { layout, dataDir } = this.#options;
+        const nodes = layout.nodes.filter((plan) => plan.id === id);
+        const [busy] = await findBusyPorts({ ...layout, nodes });
+        if (busy !== undefined) return fail(`cannot start: ${describeBusyPort(busy)}`);
+        const late = this.#stopping === undefined ? this.#findRefusal(action, id) : beingStopped;
         if (late !== undefined) return { node: id, done: false, message: late };
-        const isEmpty = !existsSync(serverPaths(this.#options.dataDir, id).data);
+        const isEmpty = !existsSync(serverPaths(dataDir, id).data);
         this.#start(server);
-        await this.#waitUntil(
-          () => isServing(this.#viewOf(id).state) || server.pid === undefined,
-          startWatchMs,
-        );
-        const result = makeStartResult(this.#viewOf(id));
-        if (!isEmpty || !result.done) return result;
-        return {
-          ...result,
-          message: `${result.message}. Its data directory was missing, so it started empty`,
-        };
+        await this.#waitForStart(server);
+        const { state, reason, log } = this.#monitor.viewOf(id);
+        if (state === "down") return fail(`${reason}; its log is ${log}`);
+        const outcome = isServing(state) ? `is started: ${state}` : `is started, but is still ${state}`;
+        return succeed(outcome + (isEmpty ? ". Its data directory was missing, so it started empty" : ""));
       }
     }
   }
@@ -208,16 +186,12 @@ export class Launcher {
     this.#monitor.checkNow(server.id);
   }
 
-  #viewOf(id: number): LocalServerView {
-    return this.#monitor.viewOf(id)!;
-  }
-
   #onChange(server: LocalServerView, before: LocalServerView): void {
     const { display } = this.#options;
     if (server.state !== before.state) display.reportEvent({ event: "server", server });
     if (server.state === "leader") void this.#reportElection(server.id, parseEpoch(server.zxid!));
     display.show?.(this.#monitor.views);
-    for (const check of this.#waiting) if (check()) this.#waiting.delete(check);
+    for (const check of this.#waiting) check();
     if (!this.#ready && this.#stopping === undefined) this.#reportIfReady();
   }
 
@@ -230,13 +204,11 @@ export class Launcher {
   }
 
   #reportIfReady(): void {
+    const { display, layout, dataDir } = this.#options;
     const views = this.#monitor.views;
     // If all servers are down and no command stopped them, they all failed.
     if (!this.#ordered && views.every(({ state }) => state === "down")) {
-      this.#options.display.reportEvent({
-        event: "notice",
-        message: "all servers exited during startup",
-      });
+      display.reportEvent({ event: "notice", message: "all servers exited during startup" });
       this.#done.resolve("failed");
       return;
     }
@@ -252,11 +224,11 @@ export class Launcher {
     const all = views.every(({ state }) => isServing(state) || state === "down" || state === "paused");
     if (!all && performance.now() - this.#leaderSeenAt < stragglersMs) return;
     this.#ready = true;
-    this.#options.display.reportEvent({
+    display.reportEvent({
       event: "ready",
-      connectionString: connectionString(this.#options.layout),
+      connectionString: connectionString(layout),
       leader,
-      dataDir: this.#options.dataDir,
+      dataDir,
       startMs: Math.round(performance.now()),
     });
   }
@@ -277,21 +249,16 @@ export class Launcher {
     this.#done.resolve("stopped");
   }
 
-  /** Resolves once the condition holds, or after `maxMs`. */
-  #waitUntil(condition: () => boolean, maxMs: number): Promise<void> {
-    return new Promise((done) => {
-      const check = () => {
-        if (!condition()) return false;
-        clearTimeout(timer);
-        done();
-        return true;
-      };
-      const timer = setTimeout(() => {
-        this.#waiting.delete(check);
-        done();
-      }, maxMs);
-      if (!check()) this.#waiting.add(check);
-    });
+  /** Resolves once the server serves clients or has ended, or after `startWatchMs`. */
+  async #waitForStart(server: ServerProcess): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const check = () => {
+      if (isServing(this.#monitor.viewOf(server.id).state) || server.pid === undefined) resolve();
+    };
+    this.#waiting.add(check);
+    check();
+    await awaitWithTimeout(promise, startWatchMs);
+    this.#waiting.delete(check);
   }
 }
 
@@ -330,12 +297,4 @@ function explainWhyNotPossible(
     default:
       return undefined;
   }
-}
-
-function makeStartResult({ id, state, reason, log }: LocalServerView): ActionResult {
-  if (state === "down") {
-    return { node: id, done: false, message: `server ${id} ${reason}; its log is ${log}` };
-  }
-  if (isServing(state)) return { node: id, done: true, message: `server ${id} is started: ${state}` };
-  return { node: id, done: true, message: `server ${id} is started, but is still ${state}` };
 }

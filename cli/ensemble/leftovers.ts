@@ -4,9 +4,12 @@ import { serverPaths } from "../lib/local_ensemble/ensemble_directory.ts";
 import type { Layout } from "../lib/local_ensemble/layout.ts";
 import { isServerProcess } from "./process_table.ts";
 
-/** How long to wait for an orphaned server to exit, in ms: first on its own, then after a signal. */
-const leaveMs = 2_000;
-const stopMs = 5_000;
+/** The signals for an orphaned server, and the wait after each. Once resumed, it may exit by itself. */
+const stopSteps = [
+  { signal: "SIGCONT", waitMs: 2_000 },
+  { signal: "SIGTERM", waitMs: 5_000 },
+  { signal: "SIGKILL", waitMs: 5_000 },
+];
 const checkMs = 20;
 
 /**
@@ -32,19 +35,13 @@ export async function stopOrphanedServers(directory: string, layout: Layout): Pr
 }
 
 async function terminateProcess(pid: number, isThere: () => boolean): Promise<void> {
-  signal(pid, "SIGCONT");
-  if (await waitForExit(isThere, leaveMs)) return;
-  signal(pid, "SIGTERM");
-  if (await waitForExit(isThere, stopMs)) return;
-  signal(pid, "SIGKILL");
-  await waitForExit(isThere, stopMs);
-}
-
-function signal(pid: number, name: NodeJS.Signals): void {
-  try {
-    process.kill(pid, name);
-  } catch {
-    // The process has ended.
+  for (const { signal, waitMs } of stopSteps) {
+    try {
+      process.kill(pid, signal);
+    } catch {
+      // The process has ended.
+    }
+    if (await waitForExit(isThere, waitMs)) return;
   }
 }
 

@@ -24,9 +24,8 @@ export class LiveDisplay implements Display {
   readonly #wallMs: () => number;
   #isReady = false;
   #servers: readonly LocalServerView[] = [];
-  /** The table on the screen, and the widths of its lines. */
+  /** The table on the screen. */
   #drawn: readonly string[] = [];
-  #drawnWidths: readonly number[] = [];
 
   constructor(
     terminal: Terminal,
@@ -54,9 +53,7 @@ export class LiveDisplay implements Display {
 
   show(servers: readonly LocalServerView[]): void {
     this.#servers = servers;
-    const lines = this.#formatTableLines();
-    const same = lines.length === this.#drawn.length && lines.every((line, at) => line === this.#drawn[at]);
-    if (!same) this.#redraw([]);
+    if (!Bun.deepEquals(this.#formatTableLines(), this.#drawn)) this.#redraw([]);
   }
 
   /** The size of the terminal has changed. */
@@ -68,13 +65,13 @@ export class LiveDisplay implements Display {
   #redraw(above: readonly string[]): void {
     const { columns } = this.#terminal;
     // If the terminal has become narrower, it has wrapped the lines.
-    const rows = this.#drawnWidths.reduce((sum, width) => sum + Math.max(1, Math.ceil(width / columns)), 0);
+    const countRows = (line: string) => Math.max(1, Math.ceil(Bun.stringWidth(line) / columns));
+    const rows = this.#drawn.reduce((sum, line) => sum + countRows(line), 0);
     const table = this.#formatTableLines();
     const up = rows === 0 ? "" : `\x1b[${rows}A`;
     const text = [...above, ...table].map((line) => `${line}\x1b[K\n`).join("");
     this.#terminal.write(`${up}\r${text}\x1b[J`);
     this.#drawn = table;
-    this.#drawnWidths = table.map((line) => Bun.stringWidth(line));
   }
 
   #formatTableLines(): readonly string[] {

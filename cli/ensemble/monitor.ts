@@ -82,14 +82,13 @@ export class Monitor {
     return this.#servers.map(({ view }) => view);
   }
 
-  viewOf(id: number): LocalServerView | undefined {
-    return this.#find(id)?.view;
+  viewOf(id: number): LocalServerView {
+    return this.#find(id).view;
   }
 
   /** Checks a server at once, because its process was started, paused or resumed. */
   checkNow(id: number): void {
     const server = this.#find(id);
-    if (server === undefined) return;
     const { pid, isPaused, isCut, fsyncDelayMs } = server.child;
     const { state } = server.view;
     if (isCut !== server.view.isCut || fsyncDelayMs !== server.view.fsyncDelayMs) {
@@ -107,9 +106,7 @@ export class Monitor {
 
   /** The process of a server has ended. */
   onProcessEnd(id: number, reason: string): void {
-    const server = this.#find(id);
-    if (server === undefined) return;
-    this.#updateView(server, {
+    this.#updateView(this.#find(id), {
       state: "down",
       reason,
       pid: null,
@@ -135,8 +132,8 @@ export class Monitor {
     this.#cancelTimer?.();
   }
 
-  #find(id: number): Watched | undefined {
-    return this.#servers.find(({ child }) => child.id === id);
+  #find(id: number): Watched {
+    return this.#servers.find(({ child }) => child.id === id)!;
   }
 
   /** Polls every server that is due, and sets the timer for the next one. */

@@ -1,8 +1,8 @@
 import { StopRequests } from "../lib/kit/process/interruption.ts";
 import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
-import { rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { DiskError } from "../../src/base/disk.ts";
+import { DiskError, ignoreDiskError } from "../../src/base/disk.ts";
 import { createFileWriter, LineWriter } from "../../src/io/stderr_log.ts";
 import { nodeDisk } from "../../src/io/disk/node_disk.ts";
 import { processIdentity } from "../../src/io/process/process_identity.ts";
@@ -75,18 +75,16 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     writeFileSync(launcherPidFile(dataDir), `${process.pid}\n`);
   } catch (error) {
     lock.release();
-    if (made) removeDirectoryIfEmpty(dataDir);
+    // The directory stays if it is not empty any more.
+    if (made) ignoreDiskError(() => nodeDisk.removeDirectory(dataDir));
     throw toStartError(error);
   }
 
   // The servers keep running if the output is lost: programs may be using them.
   const output = new LineWriter(createFileWriter(1), reportStdoutFailure);
   process.on("exit", () => output.writeWaitingNow());
-  const consoleUrl = flags.json === true ? undefined : await openConsole(
-    dataDir,
-    computeConsolePort(layout),
-    (message) => display.reportEvent({ event: "notice", message }),
-  );
+  const notify = (message: string): void => display.reportEvent({ event: "notice", message });
+  const consoleUrl = flags.json ? undefined : await openConsole(dataDir, computeConsolePort(layout), notify);
   const display = chooseDisplay(
     flags,
     { layout, dataDir, isSecure, consoleUrl },
@@ -118,21 +116,14 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
       void launcher.stop("the command has ended");
     });
   }
-  for (const message of notices) display.reportEvent({ event: "notice", message });
+  for (const message of notices) notify(message);
   launcher.start();
 
   const control = await serveControl(launcherSocketPath(dataDir), (request) => launcher.handle(request))
-    .catch((error: Error) => {
-      const message = `commands from other terminals will not work: ${error.message}`;
-      display.reportEvent({ event: "notice", message });
-      return undefined;
-    });
+    .catch(({ message }: Error) => void notify(`commands from other terminals will not work: ${message}`));
   if (hasDefaultPorts(layout)) {
     announceDefaultEnsemble(dataDir, ({ message }) => {
-      display.reportEvent({
-        event: "notice",
-        message: `commands in other directories need --data-dir: ${message}`,
-      });
+      notify(`commands in other directories need --data-dir: ${message}`);
     });
   }
   const end = await launcher.done;
@@ -182,14 +173,6 @@ async function lockEnsemble(dataDir: string): Promise<DataLock> {
     `the ensemble in ${dataDir} ${state}${pid === undefined ? "" : ` (process ${pid})`}: ` +
       `"${getProgramName()} ensemble status${flag}" shows it, "${getProgramName()} ensemble down${flag}" stops it`,
   );
-}
-
-function removeDirectoryIfEmpty(directory: string): void {
-  try {
-    rmdirSync(directory);
-  } catch {
-    // The directory is not empty any more.
-  }
 }
 
 function toStartError(error: unknown): unknown {
