@@ -25,16 +25,10 @@ import { writeAtomically } from "../kit/files/replace_file.ts";
 /** Files that a killed launcher leaves behind. A directory with nothing else counts as empty. */
 const launcherFiles: readonly string[] = [".zoon.lock", windowsLockName, launcherPidName, launcherSocketName];
 
-/** Absolute paths of a server's files. */
-export interface ServerPaths {
-  readonly home: string;
-  readonly config: string;
-  readonly data: string;
-  readonly pidFile: string;
-  readonly log: string;
-}
+export type ServerPaths = Readonly<ReturnType<typeof serverPaths>>;
 
-export function serverPaths(directory: string, id: number): ServerPaths {
+/** @returns The absolute paths of a server's files. */
+export function serverPaths(directory: string, id: number) {
   const home = resolve(directory, String(id));
   return {
     home,
@@ -77,7 +71,8 @@ export function readLayout(directory: string): Layout | undefined {
   const path = join(directory, layoutName);
   const layout = layoutSchema.safeParse(readJsonFile(path));
   if (layout.success) return layout.data;
-  const issue = describeFirstIssue(layout.error.issues);
+  const [{ path: keys, message }] = layout.error.issues;
+  const issue = keys.length === 0 ? "it is not a JSON object" : `${keys.map(String).join(".")}: ${message}`;
   throw failure(`${path} is not in the format that zoon writes (${issue}): choose another --data-dir`);
 }
 
@@ -99,11 +94,6 @@ function readJsonFile(path: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-function describeFirstIssue(issues: readonly { path: readonly PropertyKey[]; message: string }[]): string {
-  const [{ path, message }] = issues;
-  return path.length === 0 ? "it is not a JSON object" : `${path.map(String).join(".")}: ${message}`;
 }
 
 /** Deletes the servers of an ensemble with their data. Other files in the directory stay. */
@@ -133,7 +123,11 @@ export function writeEnsemble(
     const { home, config } = serverPaths(directory, server.id);
     const planned = previewServerZooCfg(directory, layout, server, settings, before);
     writeMissingFiles(directory, layout, server, settings);
-    for (const path of listDynamicFiles(home)) rewrite(path, (text) => withPorts(text, before, layout));
+    for (const path of listDynamicFiles(home)) {
+      const text = readConfigText(path);
+      const moved = withPorts(text, before, layout);
+      if (moved !== text) writeText(path, moved);
+    }
     if (readFileSync(config, "latin1") !== planned) writeText(config, planned);
   }
 }
@@ -162,22 +156,8 @@ export function previewServerZooCfg(
 ): string {
   const { home, config, data } = serverPaths(directory, server.id);
   if (!existsSync(config)) return newServerZooCfg(layout, server, data, settings);
-  return applyConfigEdits(readConfigText(config), { before, layout, home, data, settings });
-}
-
-interface Edits {
-  readonly before: Layout;
-  readonly layout: Layout;
-  readonly home: string;
-  readonly data: string;
-  readonly settings: readonly Setting[];
-}
-
-function applyConfigEdits(text: string, { before, layout, home, data, settings }: Edits): string {
-  const moved = withSettings(withPorts(text, before, layout), [
-    ["dataDir", data],
-    ...settings,
-  ]);
+  const text = withPorts(readConfigText(config), before, layout);
+  const moved = withSettings(text, [["dataDir", data], ...settings]);
   const dynamic = parseProperties(moved).get("dynamicConfigFile")?.value;
   if (dynamic === undefined) return moved;
   const here = join(home, basename(dynamic));
@@ -189,12 +169,6 @@ function listDynamicFiles(home: string): string[] {
   return readdirSync(home).filter((name) => name.startsWith("zoo.cfg.dynamic")).map((name) =>
     join(home, name)
   );
-}
-
-function rewrite(path: string, edit: (text: string) => string): void {
-  const text = readConfigText(path);
-  const edited = edit(text);
-  if (edited !== text) writeText(path, edited);
 }
 
 /**

@@ -1,5 +1,5 @@
-/** Commands for a running local ensemble. Each throws a {@link CliError} if none runs in the directory. */
-import { type CliError, failure } from "../kit/errors.ts";
+/** Commands for a running local ensemble. Each throws a `CliError` if none runs in the directory. */
+import { failure } from "../kit/errors.ts";
 import { formatDataDirFlag } from "../connect/which_server/default_directories.ts";
 import { getProgramName } from "../kit/self.ts";
 import { formatDuration } from "../kit/text/quantities.ts";
@@ -11,13 +11,11 @@ import { formatServerTable } from "./server_table.ts";
 import { findLeaderId } from "./server_view.ts";
 import type { ServersAnswer } from "../kit/servers_answer.ts";
 
+type Reply<Kind> = Extract<ControlReply, { kind: Kind }>;
+
 /** @returns The state of the launcher and its servers. */
-export async function fetchEnsembleState(
-  dataDir: string,
-): Promise<Extract<ControlReply, { kind: "status" }>> {
-  const reply = await sendCommand(dataDir, { command: "status" });
-  if (reply.kind !== "status") throw unexpectedReplyError(reply);
-  return reply;
+export function fetchEnsembleState(dataDir: string): Promise<Reply<"status">> {
+  return sendCommand(dataDir, { command: "status" }, "status");
 }
 
 /** Runs `ensemble status`, which succeeds if there is a leader. */
@@ -51,9 +49,8 @@ export async function runServerAction(
   servers: readonly string[],
   delayMs?: number,
 ): Promise<ServersAnswer> {
-  const reply = await sendCommand(dataDir, { command: action, nodes: [...servers], delayMs });
-  if (reply.kind !== "results") throw unexpectedReplyError(reply);
-  const { results } = reply;
+  const request = { command: action, nodes: [...servers], delayMs };
+  const { results } = await sendCommand(dataDir, request, "results");
   const problems = results.filter(({ done }) => !done).map(({ message }) => message);
   return {
     text: () => joinLines(results.filter(({ done }) => done).map(({ message }) => message)),
@@ -65,8 +62,7 @@ export async function runServerAction(
 
 /** Runs `ensemble down`. */
 export async function stopLocalEnsemble(dataDir: string): Promise<ServersAnswer> {
-  const reply = await sendCommand(dataDir, { command: "down" });
-  if (reply.kind !== "down") throw unexpectedReplyError(reply);
+  await sendCommand(dataDir, { command: "down" }, "down");
   return {
     text: () => `the ensemble in ${dataDir} is down\n`,
     json: { command: "down", dataDir },
@@ -74,18 +70,19 @@ export async function stopLocalEnsemble(dataDir: string): Promise<ServersAnswer>
   };
 }
 
-async function sendCommand(dataDir: string, request: ControlRequest): Promise<ControlReply> {
+async function sendCommand<Kind extends ControlReply["kind"]>(
+  dataDir: string,
+  request: ControlRequest,
+  expected: Kind,
+): Promise<Reply<Kind>> {
   const reply = await askLauncher(dataDir, request);
+  if (reply?.kind === expected) return reply as Reply<Kind>;
   if (reply?.kind === "refused") throw failure(reply.message);
-  if (reply !== undefined) return reply;
+  if (reply !== undefined) throw failure(`the launcher sent an unexpected answer: ${reply.kind}`);
   const [problem, starts] = readLayout(dataDir) === undefined
     ? [`there is no ensemble in ${dataDir}`, "makes one"]
     : [`the ensemble in ${dataDir} is not running`, "starts it"];
   throw failure(`${problem}: "${getProgramName()} ensemble${formatDataDirFlag(dataDir)}" ${starts}`);
-}
-
-function unexpectedReplyError({ kind }: ControlReply): CliError {
-  return failure(`the launcher sent an unexpected answer: ${kind}`);
 }
 
 function joinLines(lines: readonly string[]): string {

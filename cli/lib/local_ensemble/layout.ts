@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { observersMax, portStride, votersMax } from "./ensemble_limits.ts";
 import { ensembleHost } from "../connect/which_server/running_ensemble.ts";
 import { formatCount } from "../kit/text/quantities.ts";
@@ -74,12 +73,8 @@ export function countLayoutVoters({ nodes: servers }: Layout): number {
   return servers.filter(({ role }) => role === "participant").length;
 }
 
-function clientAddresses({ nodes: servers }: Layout): readonly ServerAddress[] {
-  return servers.map(({ clientPort }) => ({ host: ensembleHost, port: clientPort }));
-}
-
-export function connectionString(layout: Layout): string {
-  return clientAddresses(layout).map(formatServer).join(",");
+export function connectionString({ nodes: servers }: Layout): string {
+  return servers.map(({ clientPort }) => `${ensembleHost}:${clientPort}`).join(",");
 }
 
 /** @returns For example `3 servers and 1 observer`. */

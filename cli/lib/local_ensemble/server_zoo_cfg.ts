@@ -5,16 +5,9 @@ import { countLayoutVoters, type Layout, type PlannedServer } from "./layout.ts"
 
 export type Setting = readonly [key: string, value: string];
 
-/** Keys that the launcher sets. */
-export const ownKeys: readonly string[] = [
-  "dataDir",
-  "clientPort",
-  "clientPortAddress",
-  "dynamicConfigFile",
-];
-
-/** @returns True if the launcher sets a key: one of {@link ownKeys}, or a line of the server list. */
+/** @returns True if the launcher sets a key: a path, the clients' address, or a line of the server list. */
 export function isOwnKey(key: string): boolean {
+  const ownKeys = ["dataDir", "clientPort", "clientPortAddress", "dynamicConfigFile"];
   return ownKeys.includes(key) || /^(?:server\.|group|weight)/.test(key);
 }
 
