@@ -1,3 +1,5 @@
+import { concatBytes } from "../base/bytes.ts";
+
 /**
  * The first message on an election port. It contains the sender's election address:
  *
@@ -30,9 +32,7 @@ export class HandshakeRewriter {
   /** Processes the next chunk of the stream. @returns The bytes that can be forwarded now. */
   take(chunk: Uint8Array): Uint8Array {
     if (this.#done) return chunk;
-    const held = new Uint8Array(this.#held.length + chunk.length);
-    held.set(this.#held);
-    held.set(chunk, this.#held.length);
+    const held = concatBytes([this.#held, chunk]);
     this.#held = held;
     const view = new DataView(held.buffer);
     if (held.length < 8) return new Uint8Array(0);
@@ -44,13 +44,9 @@ export class HandshakeRewriter {
     if (held.length < headBytes + length) return new Uint8Array(0);
 
     const address = new TextEncoder().encode(this.#address());
+    view.setInt32(16, address.length);
     const rest = held.subarray(headBytes + length);
-    const rewritten = new Uint8Array(headBytes + address.length + rest.length);
-    rewritten.set(held.subarray(0, headBytes));
-    new DataView(rewritten.buffer).setInt32(16, address.length);
-    rewritten.set(address, headBytes);
-    rewritten.set(rest, headBytes + address.length);
-    return this.#release(rewritten);
+    return this.#release(concatBytes([held.subarray(0, headBytes), address, rest]));
   }
 
   #release(bytes: Uint8Array): Uint8Array {

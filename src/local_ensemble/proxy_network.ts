@@ -23,28 +23,26 @@ export interface ServerPorts {
 class Lane {
   readonly #source: Socket;
   readonly #sink: Socket;
-  readonly #rewriter: HandshakeRewriter | null;
   readonly link: Link;
+  delayMs = 0;
   /** True once both ends are connected. */
   #open = false;
   #blocked = false;
   #full = false;
   #ended = false;
-  #delayMs = 0;
   /** Chunks held back by a delay or a blocked link. A single queue preserves their order. */
   readonly #held: { readonly bytes: Uint8Array; readonly dueMs: number }[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(source: Socket, sink: Socket, way: Link, rewriter: HandshakeRewriter | null) {
+  constructor(source: Socket, sink: Socket, way: Link, rewriter?: HandshakeRewriter) {
     this.#source = source;
     this.#sink = sink;
     this.link = way;
-    this.#rewriter = rewriter;
     source.on("data", (chunk: Uint8Array) => {
-      const bytes = this.#rewriter === null ? chunk : this.#rewriter.take(chunk);
+      const bytes = rewriter?.take(chunk) ?? chunk;
       if (bytes.length === 0) return;
-      if (!this.#blocked && this.#delayMs === 0 && this.#held.length === 0) return this.#forward(bytes);
-      this.#held.push({ bytes: new Uint8Array(bytes), dueMs: performance.now() + this.#delayMs });
+      if (!this.#blocked && this.delayMs === 0 && this.#held.length === 0) return this.#forward(bytes);
+      this.#held.push({ bytes: new Uint8Array(bytes), dueMs: performance.now() + this.delayMs });
       this.#forwardDueChunks();
     });
     sink.on("drain", () => {
@@ -71,10 +69,6 @@ class Lane {
   open(): void {
     this.#open = true;
     this.#pauseOrResumeSource();
-  }
-
-  set delayMs(delayMs: number) {
-    this.#delayMs = delayMs;
   }
 
   #forward(bytes: Uint8Array): void {
@@ -194,11 +188,11 @@ export class ProxyNetwork {
     const rewriter = () =>
       service === "election"
         ? new HandshakeRewriter(() => `${host}:${this.#proxy(to, from, "election")}`)
-        : null;
+        : undefined;
     const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
       const upstream = connect({ host, port: this.#ports[to - 1][service], noDelay: true });
       const forth = new Lane(socket, upstream, link(from, to), rewriter());
-      const back = new Lane(upstream, socket, link(to, from), null);
+      const back = new Lane(upstream, socket, link(to, from));
       const pipe: Pipe = { from, to, lanes: [forth, back], sockets: [socket, upstream] };
       this.#pipes.add(pipe);
       for (const one of pipe.sockets) {
