@@ -170,12 +170,8 @@ function checkInodes(directory: string, addLoss: AddLoss): void {
 /** After a start as root, the server's own user can no longer write its files. */
 function checkOwners(directory: string, data: string, add: AddFinding): void {
   const owner = statSync(directory).uid;
-  const paths = [
-    data,
-    ...[...listByZxid(nodeDisk, data, "log"), ...listByZxid(nodeDisk, data, "snapshot")].map(({ path }) =>
-      path
-    ),
-  ];
+  const files = [...listByZxid(nodeDisk, data, "log"), ...listByZxid(nodeDisk, data, "snapshot")];
+  const paths = [data, ...files.map(({ path }) => path)];
   const foreign = paths.filter((path) => (statIfIntact(path)?.uid ?? owner) !== owner);
   if (foreign.length === 0) return;
   add(

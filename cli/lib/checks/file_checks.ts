@@ -1,9 +1,11 @@
-import { readdirSync, statfsSync, statSync } from "node:fs";
+import { statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { LogFields } from "../../../src/base/log.ts";
 import { maskIfSecret } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { formatLogFields } from "../../../src/io/stderr_log.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
 import { collectConfigSources } from "../server_config/config_sources.ts";
@@ -22,13 +24,6 @@ import { checkMembers } from "./member_checks.ts";
 import { findDataNearConfig } from "../server_data/data_near_config.ts";
 import { findRunningServerPid } from "../server_data/data_user.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
-
-/** Number and size of the files of one kind in a data directory. */
-interface FileCount {
-  readonly count: number;
-  readonly bytes: number;
-  readonly newestBytes: number;
-}
 
 const snapshotsMany = 10;
 const movedKeptMs = 8 * 24 * 3600 * 1000;
@@ -66,7 +61,7 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
   checkMemory(pid, checkData(config, add, pid)?.store.totalBytes ?? 0, add);
   const network = config.ensemble && await checkNetwork(config, timeoutMs, add);
   // With another member's id, the addresses to listen on are those of another machine.
-  if (!network?.hasWrongId) await checkPorts(config, pid, add);
+  if (pid === undefined && !network?.hasWrongId) await checkPorts(config, add);
   return [...findings, ...await checkListedPorts(config, zooCfg, timeoutMs)];
 }
 
@@ -170,17 +165,14 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   const { storage } = config;
   const snapshots = countFiles(storage.dataDir, "snapshot");
   const logs = countFiles(storage.dataLogDir, "log");
+  const size = formatBytes(snapshots.bytes + logs.bytes);
+  const usage = `${snapshots.count} snapshots and ${logs.count} logs take ${size}`;
   if (storage.purge === undefined) {
-    const size = formatBytes(snapshots.bytes + logs.bytes);
-    add(
-      "warning",
-      `old files are never removed: ${snapshots.count} snapshots and ${logs.count} logs take ${size}`,
-      "autopurge.purgeInterval=1",
-    );
+    add("warning", `old files are never removed: ${usage}`, "autopurge.purgeInterval=1");
   } else if (snapshots.count > snapshotsMany) {
     add(
       "warning",
-      `${snapshots.count} snapshots and ${logs.count} logs take ${formatBytes(snapshots.bytes + logs.bytes)}`,
+      usage,
       `zoon purge ${storage.dataDir}; Apache's servers remove old files only with autopurge.purgeInterval=1`,
     );
   }
@@ -208,16 +200,17 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   const givenMs = ensemble.initLimitTicks * config.tickMs;
   const neededMs = snapshots.newestBytes / snapshotBytesPerSecond * 1000;
   if (neededMs > givenMs) {
-    const size = formatBytes(snapshots.newestBytes);
+    const newestSize = formatBytes(snapshots.newestBytes);
     add(
       "warning",
-      `a follower has ${givenMs / 1000} s to copy ${size} (initLimit × tickTime)`,
+      `a follower has ${givenMs / 1000} s to copy ${newestSize} (initLimit × tickTime)`,
       `initLimit=${Math.ceil(2 * neededMs / config.tickMs)}`,
     );
   }
 }
 
-function countFiles(directory: string, kind: "snapshot" | "log"): FileCount {
+/** @returns Number and size of the files of one kind in a data directory. */
+function countFiles(directory: string, kind: "snapshot" | "log") {
   let count = 0, bytes = 0, newestBytes = 0, newest = -1;
   const place = join(directory, "version-2");
   for (const name of listDirectory(place)) {
@@ -240,12 +233,9 @@ function findOldMovedDirectories(directory: string): string[] {
     );
 }
 
+/** A server that has never run has no data yet, so a directory that cannot be read counts as empty. */
 function listDirectory(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return []; // A server that has never run has no data yet.
-  }
+  return ignoreDiskError(() => nodeDisk.list(directory)) ?? [];
 }
 
 function readFreeDiskBytes(directory: string): number | undefined {

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { performance } from "node:perf_hooks";
 import { join } from "node:path";
-import { DiskError } from "../../../src/base/disk.ts";
+import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
@@ -20,14 +20,9 @@ const slowFsyncMs = 10;
 /** Measures how long the disk of the txn log takes for a small write. */
 export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfig, add: AddFinding): void {
   const times = measureFsyncs(dataLogDir);
-  if (times.length > 0) {
-    reportSlowFsyncs(
-      times,
-      statSync(findExistingAncestor(dataDir)).dev === statSync(dataLogDir).dev,
-      dataLogDir,
-      add,
-    );
-  }
+  if (times.length === 0) return;
+  const isShared = statSync(findExistingAncestor(dataDir)).dev === statSync(dataLogDir).dev;
+  reportSlowFsyncs(times, isShared, dataLogDir, add);
 }
 
 /**
@@ -57,7 +52,7 @@ export function reportSlowFsyncs(
 function measureFsyncs(directory: string): number[] {
   const path = join(directory, `.zoon-doctor.${process.pid}`);
   const times: number[] = [];
-  try {
+  ignoreDiskError(() => {
     const file = nodeDisk.open(path, "exclusive");
     try {
       const bytes = new Uint8Array(512);
@@ -72,9 +67,7 @@ function measureFsyncs(directory: string): number[] {
       file.close();
       nodeDisk.remove(path);
     }
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-  }
+  });
   return times;
 }
 

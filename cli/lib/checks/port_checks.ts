@@ -29,13 +29,8 @@ export function checkSharedPorts(config: ServerConfig, add: AddFinding): void {
   }
 }
 
-/** Tries to listen on the server's ports. @param pid The server's process, if it runs. */
-export async function checkPorts(
-  config: ServerConfig,
-  pid: number | undefined,
-  add: AddFinding,
-): Promise<void> {
-  if (pid !== undefined) return;
+/** Tries to listen on the ports of a server that is not running. */
+export async function checkPorts(config: ServerConfig, add: AddFinding): Promise<void> {
   useIpVersions(config.ipVersions);
   const { client, tls, ensemble, serverId, http } = config;
   const own = ensemble?.membership.servers.find(({ id }) => id === serverId)?.addresses ?? [];

@@ -54,22 +54,15 @@ export async function describeBlockedMemberPort(
     return undefined;
   }
   const electionProblem = await probe(electionPort);
-  if (problem === undefined && electionProblem !== undefined) {
-    const address = formatHostAndPort(host, electionPort);
-    return {
-      severity: "warning",
-      seen: `server.${id} can be reached at its quorum port, ` +
-        `but not at its election port ${address}: ${electionProblem}`,
-      advice: "open that port for the other servers: they may miss this server's votes in the next election",
-    };
-  }
-  if (problem === undefined || electionProblem !== undefined) return undefined;
-  const address = formatHostAndPort(host, quorumPort);
+  if ((problem === undefined) === (electionProblem === undefined)) return undefined;
+  const [open, blocked, port, harm] = problem === undefined
+    ? ["quorum", "election", electionPort, "they may miss this server's votes in the next election"]
+    : ["election", "quorum", quorumPort, "they cannot follow this one if it is elected"];
   return {
     severity: "warning",
-    seen: `server.${id} can be reached at its election port, ` +
-      `but not at its quorum port ${address}: ${problem}`,
-    advice: "open that port for the other servers: they cannot follow this one if it is elected",
+    seen: `server.${id} can be reached at its ${open} port, ` +
+      `but not at its ${blocked} port ${formatHostAndPort(host, port)}: ${problem ?? electionProblem}`,
+    advice: `open that port for the other servers: ${harm}`,
   };
 }
 

@@ -60,14 +60,11 @@ const ensembleChecks: readonly EnsembleCheck[] = [
       advice: "put the leader's lines into every zoo.cfg, and restart those that differ, one at a time",
     }) ?? [],
   (servers) => {
-    const byId = new Map<string, string[]>();
-    for (const { server, conf, members = [] } of servers) {
-      const id = conf?.get("serverId");
-      if (id !== undefined && members.length > 0) byId.set(id, [...byId.get(id) ?? [], server]);
-    }
+    const withIds = servers.filter(({ conf, members }) => conf?.has("serverId") && members?.length);
+    const byId = Map.groupBy(withIds, ({ conf }) => conf!.get("serverId"));
     return [...byId].filter(([, group]) => group.length > 1).map(([id, group]) => ({
       severity: "error" as const,
-      where: group.join(", "),
+      where: group.map(({ server }) => server).join(", "),
       seen: `they share the id ${id}`,
       advice: "give each its own number in the file myid (in containers: ZOO_MY_ID)",
     }));
