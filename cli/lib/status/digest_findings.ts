@@ -7,6 +7,7 @@ import type { Finding } from "./finding.ts";
 import { hasOnlyCount } from "./mismatch_count.ts";
 import type { ServerEvidence } from "./server_evidence.ts";
 import { parseDigestState } from "./server_report.ts";
+import { isServingLearner } from "./server_status.ts";
 
 const writesDecideAdvice = "writes will decide whether the mismatch has ended, as Apache also counts some " +
   "while it catches up. Ask again while a client changes a znode";
@@ -93,9 +94,7 @@ function hasDigestsOff({ digests }: ServerEvidence): boolean {
 
 /** True for a learner that compares its tree with the leader's digests, and has reported the result. */
 function checksLeader(server: ServerEvidence): boolean {
-  const { report, figures } = server;
-  return (report?.mode === "follower" || report?.mode === "observer") && figures !== undefined &&
-    !hasDigestsOff(server);
+  return isServingLearner(server) && server.figures !== undefined && !hasDigestsOff(server);
 }
 
 /** Groups servers by the newest zxid that all their replies to `hash` have. Those list every 128th txn. */

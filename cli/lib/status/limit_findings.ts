@@ -78,12 +78,8 @@ export function collectLimitFindings(
   for (const group of Map.groupBy(sized, ({ treeSize }) => formatBytes(treeSize!.bytesMax)).values()) {
     const refusedWrites = group.reduce((sum, { treeSize }) => sum + treeSize!.refusedWrites, 0);
     const finding = checkTreeSize({ ...group[0].treeSize!, refusedWrites });
-    if (finding !== undefined) {
-      findings.push({
-        ...finding,
-        where: group.map(({ server }) => server).join(", "),
-      });
-    }
+    const where = group.map(({ server }) => server).join(", ");
+    if (finding !== undefined) findings.push({ ...finding, where });
   }
   for (const { server, limits = [] } of servers) {
     const near = limits.filter((limit) => limit.used >= computeWarningLevel(limit));

@@ -86,12 +86,8 @@ export async function examineServer(
   for (const word of words) {
     const answer = await ask(address, word, timeoutMs);
     if (answer.kind === "problem") {
-      return {
-        server,
-        problem: answer.problem,
-        isServing: false,
-        refused: readReplies(server, replies).refused,
-      };
+      const { refused } = readReplies(server, replies);
+      return { server, problem: answer.problem, isServing: false, refused };
     }
     replies[word] = answer.text;
   }
@@ -114,10 +110,8 @@ export async function readStatus(
     return { server, problem, nothingListens, refusesClient, isServing: false, refused: [] };
   }
   const mntr = finding.kind === "forbidden" ? undefined : await ask(address, "mntr", timeoutMs);
-  const [srvrText, mntrText] = [srvr, mntr].map((answer) =>
-    answer?.kind === "text" ? answer.text : undefined
-  );
-  return readReplies(server, { srvr: srvrText, mntr: mntrText });
+  const readText = (answer?: WordAnswer) => answer?.kind === "text" ? answer.text : undefined;
+  return readReplies(server, { srvr: readText(srvr), mntr: readText(mntr) });
 }
 
 export function readReplies(server: string, replies: Replies): ServerEvidence {
@@ -143,10 +137,7 @@ export function explainWaiting(
 ): Waiting | undefined {
   const own = parseWaiting(figures);
   if (own?.awaited !== undefined && localRemedy !== undefined) return { ...own, next: localRemedy };
-  return own && refineWaitingAdvice(
-    own,
-    servers.map((each) => ({ ...each, mode: each.report?.mode, waiting: parseWaiting(each.figures) })),
-  );
+  return own && refineWaitingAdvice(own, servers);
 }
 
 function parseReplies({ srvr, conf, mntr, cons, hash, dirs, envi }: Replies) {

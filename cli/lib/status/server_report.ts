@@ -5,7 +5,7 @@ import { saysNotInWhitelist, saysNotServing } from "../../../src/admin/refusal_t
 import type { ServerMode, TreeSizeStatus } from "../../../src/admin/status_view.ts";
 import type { HighCounter } from "../../../src/protocol/sequence_counter.ts";
 import type { WordAnswer } from "../connect/four_letter_word.ts";
-import { parseWaiting, type Waiting } from "./waiting.ts";
+import { parseWaiting } from "./waiting.ts";
 
 const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "observer", "read-only"];
 
@@ -100,46 +100,10 @@ function shortVersion(text: string): string {
 }
 
 /** The values that `mntr` adds to `srvr`. A value that the server does not report is undefined. */
-export interface MonitorReport {
-  readonly uptimeMs: number | undefined;
-  readonly ephemerals: number | undefined;
-  readonly watches: number | undefined;
-  readonly dataBytes: number | undefined;
-  /**
-   * Learners in step with this leader: followers, those of them without a vote, observers. `learners` counts
-   * all.
-   */
-  readonly syncedFollowers: number | undefined;
-  readonly syncedNonVotingFollowers: number | undefined;
-  readonly syncedObservers: number | undefined;
-  readonly learners: number | undefined;
-  /** Number of txns since the server started whose digest did not match the server's data. */
-  readonly digestMismatches?: number;
-  /** Code of the error with which the server's disk refuses txns or snapshots, such as ENOSPC. */
-  readonly diskError?: string;
-  /** Why the server replaced its data with a leader's; undefined if it has not done so since it started. */
-  readonly healed?: string;
-  /** Why a read-only server has no leader. */
-  readonly waiting?: Waiting;
-  /**
-   * What a mirror does (`zoon mirror`), such as `Following server 2 (zk2:2888)`; undefined for other servers.
-   */
-  readonly mirror?: string;
-  /** Number of txns by which a mirror is behind its leader; undefined unless it follows one. */
-  readonly mirrorBehindTxns?: number;
-  /** Whole days until a certificate of the server expires; negative once it has expired. */
-  readonly certificateDaysLeft?: number;
-  /** The znode with the fewest sequence numbers left; undefined if no znode has used half of them. */
-  readonly highestCounter?: HighCounter;
-  readonly treeSize?: TreeSizeStatus;
-  readonly limits?: readonly LimitUse[];
-  /** The median of the last few fsyncs. */
-  readonly recentFsyncMs?: number;
-  readonly followerFaults?: readonly FollowerFault[];
-}
+export type MonitorReport = NonNullable<ReturnType<typeof readMntr>>;
 
 /** Reads the reply to `mntr`. @returns Null if the server's whitelist does not allow it. */
-export function readMntr(values: ReadonlyMap<string, string>): MonitorReport | null {
+export function readMntr(values: ReadonlyMap<string, string>) {
   if (!values.has("server_state")) return null;
   const number = (name: string) => {
     const value = Number(values.get(name) ?? "");
@@ -150,20 +114,33 @@ export function readMntr(values: ReadonlyMap<string, string>): MonitorReport | n
     ephemerals: number("ephemerals_count"),
     watches: number("watch_count"),
     dataBytes: number("approximate_data_size"),
+    /**
+     * Learners in step with this leader: followers, those of them without a vote, observers. `learners`
+     * counts all.
+     */
     syncedFollowers: number("synced_followers"),
     syncedNonVotingFollowers: number("synced_non_voting_followers"),
     syncedObservers: number("synced_observers"),
     learners: number("learners"),
+    /** Number of txns since the server started whose digest did not match the server's data. */
     digestMismatches: number("digest_mismatches_count"),
+    /** Code of the error with which the server's disk refuses txns or snapshots, such as ENOSPC. */
     diskError: values.get("disk_error_code"),
+    /** Why the server replaced its data with a leader's; undefined if it has not done so since it started. */
     healed: values.get("healed_reason"),
+    /** Why a read-only server has no leader. */
     waiting: parseWaiting(values),
+    /** What a mirror (`zoon mirror`) does, such as `Following server 2 (zk2:2888)`. */
     mirror: values.get("mirror_state"),
+    /** Number of txns by which a mirror is behind its leader; undefined unless it follows one. */
     mirrorBehindTxns: number("mirror_behind_txns"),
+    /** Whole days until a certificate of the server expires; negative once it has expired. */
     certificateDaysLeft: number("tls_certificate_days_left"),
+    /** The znode with the fewest sequence numbers left; undefined if no znode has used half of them. */
     highestCounter: parseHighestCounter(values),
     treeSize: parseTreeSize(values),
     limits: parseLimits(values),
+    /** The median of the last few fsyncs. */
     recentFsyncMs: number("recent_fsync_ms"),
     followerFaults: parseFollowerFaults(values),
   };

@@ -30,10 +30,7 @@ export const frozenRemedy =
 
 /** @returns Leaders and standalone servers. More than one means that there are several ensembles. */
 export function findLeaders(servers: readonly ServerEvidence[]): readonly ServerEvidence[] {
-  return servers.filter((each) => {
-    const mode = each.report?.mode;
-    return mode === "leader" || mode === "standalone";
-  });
+  return servers.filter(({ report }) => report?.mode === "leader" || report?.mode === "standalone");
 }
 
 /**

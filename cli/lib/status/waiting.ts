@@ -1,8 +1,7 @@
 /** Explains why a server serves no clients, from its own `mntr` and the replies of the other servers. */
 import { handshakeRemedy, loginRemedy } from "../../../src/admin/handshake_text.ts";
 import { getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
-import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
-import type { FailedHandshake } from "../../../src/base/network.ts";
+import type { ServerEvidence } from "./server_evidence.ts";
 
 export interface Waiting {
   /** Why the server is waiting, and which data it has. */
@@ -31,23 +30,12 @@ export function formatWaitReason({ seen, next }: Waiting): string {
   return `${seen}. Next: ${next}`;
 }
 
-/** The reply of one of the servers that were asked. */
-export interface Answered {
-  /** `host:port`. */
-  readonly server: string;
-  /** Undefined unless the server serves clients. */
-  readonly mode?: ServerMode;
-  readonly waiting?: Waiting;
-  readonly sickness?: SicknessStatus;
-  readonly failedHandshakes?: readonly FailedHandshake[];
-}
-
 /**
  * A server cannot tell a lost voter from one behind a firewall. So its message also says how to go on without
  * that voter, which may lose data. A command that asks all servers can tell the two apart, and drops that
  * advice if the voter runs.
  */
-export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered[]): Waiting {
+export function refineWaitingAdvice(waiting: Waiting, servers: readonly ServerEvidence[]): Waiting {
   const { awaited, next } = waiting;
   if (awaited === undefined) {
     const blocked = servers.find(({ sickness }) => sickness?.cause === "port");
@@ -55,8 +43,9 @@ export function refineWaitingAdvice(waiting: Waiting, servers: readonly Answered
     const remedy = getSicknessRemedy(blocked.sickness);
     return { ...waiting, next: `${blocked.server} says: ${blocked.sickness.reason}. So ${remedy}` };
   }
-  const running = servers.filter(({ mode, waiting: other }) =>
-    mode === "leader" || mode === "follower" || mode === "observer" || awaited.includes(other?.serverId ?? -1)
+  const running = servers.filter(({ report, figures }) =>
+    report?.mode === "leader" || report?.mode === "follower" || report?.mode === "observer" ||
+    awaited.includes(parseWaiting(figures)?.serverId ?? -1)
   ).map(({ server }) => server);
   // A server that names a failed login knows that the others run.
   if (running.length === 0 || next.includes(loginRemedy)) return waiting;

@@ -78,7 +78,7 @@ describe("readMntr()", () => {
   test("reads the values that are there", () => {
     const text =
       "zk_version\t3.8\nzk_server_state\tleader\nzk_uptime\t61000\nzk_synced_followers\t2\nzk_learners\t3\n";
-    expect(readMntr(parseMntrFigures(text))).toEqual({
+    expect<unknown>(readMntr(parseMntrFigures(text))).toEqual({
       uptimeMs: 61000,
       syncedFollowers: 2,
       syncedNonVotingFollowers: undefined,
