@@ -1,53 +1,13 @@
-import type { SicknessStatus } from "../../../src/admin/status_view.ts";
 import { explainWaiting, type ServerEvidence } from "../../lib/status/server_evidence.ts";
 import { computePerSecond, computeServerRates, countLagTxns } from "../../lib/status/server_rates.ts";
 import { formatWaitReason } from "../../lib/status/waiting.ts";
 
+export type EnsembleLoad = ReturnType<typeof computeEnsembleLoad>;
+
 /**
  * Load of one server between two measurements. Undefined: not reported, or there is no earlier measurement.
  */
-export interface ServerLoad {
-  /** `host:port`. */
-  readonly server: string;
-  /** `leader`, `follower` …, `looking`, `unknown` or `unreachable`. */
-  readonly state: string;
-  readonly problem?: string;
-  readonly sickness?: SicknessStatus;
-  readonly requestsPerSecond?: number;
-  /** Mean latencies over the interval; undefined if there was no such operation. */
-  readonly readMs?: number;
-  readonly writeMs?: number;
-  readonly fsyncMs?: number;
-  readonly outstanding?: number;
-  readonly connections?: number;
-  readonly watches?: number;
-  readonly znodes?: number;
-  /**
-   * Txns that the leader has and this server does not yet. The servers are asked at slightly different times.
-   */
-  readonly lagTxns?: number;
-  readonly diskBytes?: number;
-}
-
-export interface ClientLoad {
-  readonly client: string;
-  readonly server: string;
-  readonly session: string;
-  readonly requestsPerSecond: number;
-  readonly queued: number;
-  readonly maxLatencyMs: number;
-  /** The last request, such as `GETD`. */
-  readonly lastRequest: string;
-}
-
-export interface EnsembleLoad {
-  /** Txns per second in the whole ensemble. */
-  readonly writesPerSecond?: number;
-  readonly requestsPerSecond?: number;
-  readonly servers: readonly ServerLoad[];
-  /** The 50 busiest clients, busiest first. */
-  readonly clients: readonly ClientLoad[];
-}
+export type ServerLoad = ReturnType<typeof computeServerLoad>;
 
 const clientsMax = 50;
 
@@ -59,7 +19,7 @@ export interface Measurement {
 }
 
 /** Compares two measurements of the same servers. Without an earlier one there are no rates. */
-export function computeEnsembleLoad(earlier: Measurement | undefined, now: Measurement): EnsembleLoad {
+export function computeEnsembleLoad(earlier: Measurement | undefined, now: Measurement) {
   const seconds = earlier === undefined ? NaN : (now.atMs - earlier.atMs) / 1000;
   const servers = now.servers.map((server, at) =>
     computeServerLoad(earlier?.servers[at], server, seconds, now.servers)
@@ -67,8 +27,9 @@ export function computeEnsembleLoad(earlier: Measurement | undefined, now: Measu
   const rates = servers.flatMap(({ requestsPerSecond }) => requestsPerSecond ?? []);
   const clients = now.servers.flatMap((server, at) =>
     computeClientLoads(earlier?.servers[at], server, seconds)
-  );
+  ).sort((one, other) => other.requestsPerSecond - one.requestsPerSecond);
   return {
+    /** Txns per second in the whole ensemble. */
     writesPerSecond: computePerSecond(
       parseZxidCounter(findNewestZxid(earlier?.servers ?? [])),
       parseZxidCounter(findNewestZxid(now.servers)),
@@ -76,10 +37,8 @@ export function computeEnsembleLoad(earlier: Measurement | undefined, now: Measu
     ),
     requestsPerSecond: rates.length === 0 ? undefined : rates.reduce((sum, each) => sum + each, 0),
     servers,
-    clients: clients.sort((one, other) => other.requestsPerSecond - one.requestsPerSecond).slice(
-      0,
-      clientsMax,
-    ),
+    /** The busiest clients, busiest first. */
+    clients: clients.slice(0, clientsMax),
   };
 }
 
@@ -88,7 +47,7 @@ function computeServerLoad(
   now: ServerEvidence,
   seconds: number,
   all: readonly ServerEvidence[],
-): ServerLoad {
+) {
   const { server, report, problem, sickness, diskBytes } = now;
   const { latencyMs: _, ...rates } = computeServerRates(before, now, seconds);
   const waiting = explainWaiting(now, all);
@@ -103,6 +62,7 @@ function computeServerLoad(
     connections: report?.connections,
     watches: watches === undefined ? undefined : Number(watches),
     znodes: report?.znodes,
+    /** Txns that the leader has and this server lacks. The servers are asked at slightly different times. */
     lagTxns: countLagTxns(report?.zxid, findNewestZxid(all)),
     diskBytes,
   };
@@ -132,11 +92,7 @@ function parseZxidCounter(zxid: string | undefined): number | undefined {
 const connectionPattern =
   /^ \/(\S+)\[\d+\]\(queued=(\d+),recved=(\d+),sent=\d+,sid=(0x[0-9a-f]+),lop=(\w+).*,maxlat=(\d+)/;
 
-function computeClientLoads(
-  before: ServerEvidence | undefined,
-  now: ServerEvidence,
-  seconds: number,
-): ClientLoad[] {
+function computeClientLoads(before: ServerEvidence | undefined, now: ServerEvidence, seconds: number) {
   const earlier = new Map(readConnections(before).map((each) => [`${each.client} ${each.session}`, each]));
   return readConnections(now).flatMap(({ received, ...client }) => {
     const start = earlier.get(`${client.client} ${client.session}`)?.received ?? 0;
@@ -155,6 +111,7 @@ function readConnections(server: ServerEvidence | undefined) {
       session,
       queued: Number(queued),
       received: Number(received),
+      /** Such as `GETD`. */
       lastRequest,
       maxLatencyMs: Number(maxLatency),
     }];

@@ -42,17 +42,14 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
   const isLive = json !== true && supportsCursorMovement();
   const times = count ?? (isLive || json === true ? Infinity : 1);
   const stopped = new AbortController();
-  const pause = () =>
-    sleep(Math.max(interval, shortestIntervalMs), "elapsed", { signal: stopped.signal }).catch(() =>
-      "stopped"
-    );
   onStopRequest(false, () => stopped.abort());
   const release = isLive ? enterFullScreen(() => stopped.abort()) : () => {};
   try {
     let earlier = await measure();
     if (isLive) draw(computeEnsembleLoad(undefined, earlier));
     for (let done = 0; done < times; done++) {
-      if (await pause() === "stopped") break;
+      await sleep(Math.max(interval, shortestIntervalMs), null, { signal: stopped.signal }).catch(() => {});
+      if (stopped.signal.aborted) break;
       const now = await measure();
       const load = computeEnsembleLoad(earlier, now);
       if (isLive) draw(load);

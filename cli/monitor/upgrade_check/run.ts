@@ -109,11 +109,7 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
   if (obstacles.length > 0) return { obstacles, order: [], changes };
   if (isObserverMaster(config)) {
     const advice = `${observerMasterAdvice}. Then remove it here`;
-    return {
-      obstacles: [{ severity: "error", where: zooCfg, seen: "observerMasterPort is set", advice }],
-      order: [],
-      changes,
-    };
+    return refuseUpgrade({ where: zooCfg, seen: "observerMasterPort is set", advice }, changes);
   }
   try {
     return {
@@ -125,12 +121,13 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
     if (!(error instanceof DiskError)) throw error;
     const seen = `${error.path}: ${error.reason}`;
     const advice = "correct that, or run this command again as the server's user";
-    return {
-      obstacles: [{ severity: "error", where: config.storage.dataDir, seen, advice }],
-      order: [],
-      changes,
-    };
+    return refuseUpgrade({ where: config.storage.dataDir, seen, advice }, changes);
   }
+}
+
+/** @returns A plan that has this one obstacle. */
+function refuseUpgrade(obstacle: Omit<Finding, "severity">, changes: UpgradePlan["changes"]): UpgradePlan {
+  return { obstacles: [{ severity: "error", ...obstacle }], order: [], changes };
 }
 
 const charsetCause = "the charset in which Apache hashes paths explains that";
@@ -147,13 +144,7 @@ function planForData(config: ServerConfig, changesOfConfig: UpgradePlan["changes
   const changes = [...changesOfConfig, ...listChangesOfRelease(config)];
   const misplaced = findMisplacedData(config);
   if (misplaced !== undefined) {
-    const finding = {
-      severity: "error",
-      where: dataDir,
-      seen: misplaced,
-      advice: "run that command",
-    } as const;
-    return { obstacles: [finding], order: [], changes };
+    return refuseUpgrade({ where: dataDir, seen: misplaced, advice: "run that command" }, changes);
   }
   // The files do not show what the other members run.
   const first = config.ensemble !== undefined && config.storage.snapshotSizeFactor >= 0 &&
@@ -175,11 +166,7 @@ function planForData(config: ServerConfig, changesOfConfig: UpgradePlan["changes
   if ("problem" in data) {
     const advice = adviseOnEmptySnapshot(config, dataDirsOf(config)) +
       "restore a backup or, in an ensemble, let the server copy the data from the other members";
-    return {
-      obstacles: [{ severity: "error", where: dataDir, seen: data.problem, advice }],
-      order: [],
-      changes,
-    };
+    return refuseUpgrade({ where: dataDir, seen: data.problem, advice }, changes);
   }
   if (config.tree.bytesMax === undefined) {
     obstacles.push(...checkTreeFitsLimit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax)));
