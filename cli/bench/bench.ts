@@ -22,16 +22,7 @@ export interface Measurement {
 }
 
 /** An ensemble as described in a report. */
-export interface Cluster {
-  readonly hosts: string;
-  readonly tls: Target["tls"];
-  readonly servers: ServerFacts[];
-  /** Txns and bytes that preparation, warm-up and measurement have added to each server's txn log. */
-  readonly written: { readonly txns: number; readonly bytes: number };
-  /** Parent znodes of other bench runs that are still running or were killed. */
-  readonly leftovers: readonly string[];
-  readonly temporary?: Target["temporary"];
-}
+export type Cluster = Bench["cluster"];
 
 export interface RoundSettings {
   /** Label of the round in the progress line. */
@@ -74,13 +65,15 @@ export class Bench {
     return this.#interruption.signal.aborted;
   }
 
-  get cluster(): Cluster {
+  get cluster() {
     const { hosts, tls, temporary } = this.target;
     return {
       hosts,
       tls,
       servers: this.facts,
+      /** Txns and bytes that preparation, warm-up and measurement have added to each server's txn log. */
       written: this.#written,
+      /** Parent znodes of other bench runs that are still running or were killed. */
       leftovers: this.#otherTrees,
       temporary,
     };

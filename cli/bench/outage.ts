@@ -21,18 +21,11 @@ const shortestStopMs = 20;
 /** An advised rate measures a stop of at least this length, such as a quick failover. */
 const advisedStopMs = 50;
 
-export interface Outage {
-  /** The longest time in which requests waited and none succeeded. `writeSilenceMs` counts only writes. */
-  readonly silenceMs: number;
-  readonly writeSilenceMs: number | null;
-  /** The longest time without a successful write, whether or not one waited. Without writes, of reads. */
-  readonly stoppedMaxMs: number;
-}
-
+export type Outage = ReturnType<typeof measureOutage>;
 export type OutageFigures = RoundFigures & { readonly stoppedMaxMs?: number };
 
 /** @param fromMs The start of the fault on the machine's clock. @param toMs That of the next fault. */
-export function measureOutage(outcome: Outcome, fromMs: number, toMs: number): Outage {
+export function measureOutage(outcome: Outcome, fromMs: number, toMs: number) {
   const silenceMs = outcome.measureLongestSilence(fromMs, toMs).ms;
   const writeSilence = outcome.measureLongestWriteSilence(fromMs, toMs);
   const waitedMs = writeSilence?.ms ?? silenceMs;
@@ -44,8 +37,10 @@ export function measureOutage(outcome: Outcome, fromMs: number, toMs: number): O
     : findLongestSilence(silences, findSharedPeriods(byServer), fromMs, toMs).ms;
   const stoppedMs = Math.round(2 * sharedMs >= waitedMs ? waitedMs : sharedMs);
   return {
+    /** The longest time in which requests waited and none succeeded. `writeSilenceMs` counts only writes. */
     silenceMs: writeSilence === null ? stoppedMs : Math.round(silenceMs),
     writeSilenceMs: writeSilence && stoppedMs,
+    /** The longest time without a successful write, whether or not one waited. Without writes, of reads. */
     stoppedMaxMs: Math.round(findLongestSilence(silences, [[fromMs, Infinity]], fromMs, toMs).ms),
   };
 }

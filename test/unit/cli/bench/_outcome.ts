@@ -2,6 +2,7 @@
 import { operationNames } from "../../../../cli/bench/load/operations.ts";
 import type { LoadPlan } from "../../../../cli/bench/load/plan.ts";
 import { Counters, type WorkerEnd } from "../../../../cli/bench/load/tick.ts";
+import { Written } from "../../../../cli/bench/load/written.ts";
 import { Outcome } from "../../../../cli/bench/outcome.ts";
 import { type Question, readQuestion } from "../../../../cli/bench/question.ts";
 import { present } from "../../../../cli/bench/report/present.ts";
@@ -58,7 +59,8 @@ export function roundOf(outcome: Outcome, more: Partial<Round["result"]> = {}): 
 /** Builds the report and the presentation of a run whose variants had these rounds. */
 export function runOf(question: Question, rounds: Round[][], servers: ServerFacts[] = [{ server: "a:1" }]) {
   const hosts = servers.map(({ server }) => server).join();
-  const cluster = { hosts, tls: false, servers, written: { txns: 1200, bytes: 250_000 }, leftovers: [] };
+  const written = Object.assign(new Written(), { txns: 1200, bytes: 250_000 });
+  const cluster = { hosts, tls: false, servers, written, leftovers: [], temporary: undefined };
   const variants = question.variants.map(({ load, label }, at) => (
     { name: `variant ${at + 1}`, label, load, bench: { cluster }, rounds: rounds[at], warmUpRounds: 0 }
   ));
