@@ -35,6 +35,7 @@ export interface LocalEnsemble {
   readonly dataDir: string | undefined;
   /** Environment variables for `run:` commands. */
   readonly env: Readonly<Record<string, string>>;
+  /** The value of `--fsync-delay`. A `slow` fault adds to this delay, and undoing the fault restores it. */
   readonly fsyncDelayMs: number;
 }
 
@@ -86,19 +87,14 @@ export function findWorstOutage(events: FaultReport["events"]): OutageFigures {
 /** The faults of one round. */
 export class Faults {
   readonly #faults: readonly Fault[];
-  readonly #dataDir: string | undefined;
+  readonly #local: LocalEnsemble;
   readonly #events: FaultEvent[] = [];
   readonly #isOver = Promise.withResolvers<true>();
-  readonly #env: Readonly<Record<string, string>>;
-  /** The value of `--fsync-delay`. A `slow` fault adds to this delay, and undoing the fault restores it. */
-  readonly #baseDelayMs: number;
   #beganMs = 0;
 
-  constructor(faults: readonly Fault[], { dataDir, env, fsyncDelayMs }: LocalEnsemble) {
+  constructor(faults: readonly Fault[], local: LocalEnsemble) {
     this.#faults = faults;
-    this.#dataDir = dataDir;
-    this.#env = env;
-    this.#baseDelayMs = fsyncDelayMs;
+    this.#local = local;
   }
 
   get needsEnsemble(): boolean {
@@ -115,7 +111,7 @@ export class Faults {
   }
 
   #formatUndoCommand(action: keyof typeof remedies, server: number): string {
-    const dataDir = quoteForShell(this.#dataDir!);
+    const dataDir = quoteForShell(this.#local.dataDir!);
     return `${getProgramName()} ensemble ${remedies[action]} ${server} --data-dir ${dataDir}`;
   }
 
@@ -142,9 +138,9 @@ export class Faults {
       const remedy = lacking?.subject === "observer" ? "add --observers 1" : "raise --servers";
       throw wrongUsage(`${flag} needs ${server}, which the bench's own ensemble does not have: ${remedy}`);
     }
-    const needed = this.#dataDir === undefined
+    const needed = this.#local.dataDir === undefined
       ? `a local ensemble at ${hosts}, but none was found`
-      : `a running "zoon ensemble" with ${server} in ${this.#dataDir}`;
+      : `a running "zoon ensemble" with ${server} in ${this.#local.dataDir}`;
     throw failure(
       `${flag} needs ${needed}. Name its directory with --data-dir, start one with --servers 3, or use --fault run:… for other servers`,
     );
@@ -152,7 +148,8 @@ export class Faults {
 
   /** Slows the disks of all servers down for the whole run. @throws {CliError} */
   async delayFsyncs(): Promise<void> {
-    for (const { id } of await this.#fetchServers()) await this.#sendAction("slow", id, this.#baseDelayMs);
+    const { fsyncDelayMs } = this.#local;
+    for (const { id } of await this.#fetchServers()) await this.#sendAction("slow", id, fsyncDelayMs);
   }
 
   /**
@@ -230,11 +227,12 @@ export class Faults {
         throw new Error(`the ensemble did not have ${describeSubject(subject)} at that time`);
       }
       Object.assign(event, { node: server.id, state: server.state, atMs: this.#nowMs });
-      await this.#sendAction(action, server.id, this.#baseDelayMs + (delayMs ?? fsyncDelayMs.default));
+      const baseDelayMs = this.#local.fsyncDelayMs;
+      await this.#sendAction(action, server.id, baseDelayMs + (delayMs ?? fsyncDelayMs.default));
       await isOverBy(Math.min(atMs + lengthMs, durationMs));
       const endedAtMs = this.#nowMs;
       await this.#sendAction(remedies[action], server.id);
-      if (this.#baseDelayMs > 0) await this.#sendAction("slow", server.id, this.#baseDelayMs);
+      if (baseDelayMs > 0) await this.#sendAction("slow", server.id, baseDelayMs);
       event.endedAtMs = endedAtMs;
     } catch (error) {
       event.problem = (error as Error).message;
@@ -242,7 +240,7 @@ export class Faults {
   }
 
   async #runCommand(command: string, event: FaultEvent): Promise<void> {
-    const env = { ...process.env, ...this.#env };
+    const env = { ...process.env, ...this.#local.env };
     // Standard output is reserved for the report.
     const child = spawn(command, { shell: true, stdio: ["ignore", 2, 2], env });
     child.unref();
@@ -256,13 +254,13 @@ export class Faults {
   }
 
   async #fetchServers(): Promise<readonly LocalServerView[]> {
-    if (this.#dataDir === undefined) return [];
-    const reply = await askLauncher(this.#dataDir, { command: "status" });
+    if (this.#local.dataDir === undefined) return [];
+    const reply = await askLauncher(this.#local.dataDir, { command: "status" });
     return reply?.kind === "status" ? reply.nodes : [];
   }
 
   async #sendAction(command: ServerAction, server: number, delayMs?: number): Promise<void> {
-    const reply = await askLauncher(this.#dataDir!, { command, nodes: [String(server)], delayMs });
+    const reply = await askLauncher(this.#local.dataDir!, { command, nodes: [String(server)], delayMs });
     if (reply?.kind !== "results") {
       throw failure(reply?.kind === "refused" ? reply.message : "the ensemble has stopped");
     }

@@ -4,28 +4,23 @@ import { listStopSignals } from "../lib/kit/process/stop_signals.ts";
 import { exitCodes } from "./decision.ts";
 
 /** The first SIGINT, SIGTERM or SIGHUP aborts the run, which then cleans up. A later one ends the process. */
-export class Interruption implements Disposable {
+export class Interruption extends StopRequests implements Disposable {
   readonly #signals = listStopSignals();
-  readonly #requests = new StopRequests();
   /** Printed if the process ends before it could clean up. */
   readonly #leftovers: (() => readonly string[])[] = [];
 
   constructor() {
+    super();
     for (const name of this.#signals) process.on(name, this.#onSignal);
-    this.#requests.abandon.addEventListener("abort", () => {
+    this.abandon.addEventListener("abort", () => {
       for (const text of this.#leftovers.flatMap((messages) => messages())) writeErr(`zoon: ${text}\n`);
       process.exit(exitCodes.stopped);
     });
   }
 
-  /** Aborted when the first process signal arrives. */
-  get signal(): AbortSignal {
-    return this.#requests.signal;
-  }
-
   /** Stops the run as if a signal had arrived. */
   stop(): void {
-    if (!this.signal.aborted) this.#requests.request();
+    if (!this.signal.aborted) this.request();
   }
 
   /** Registers messages about what the run has not cleaned up yet, such as its znodes. */
@@ -38,5 +33,5 @@ export class Interruption implements Disposable {
     for (const name of this.#signals) process.off(name, this.#onSignal);
   }
 
-  readonly #onSignal = () => this.#requests.request();
+  readonly #onSignal = () => this.request();
 }
