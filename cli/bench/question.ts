@@ -5,7 +5,7 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import type { BenchFlags } from "./options.ts";
 import type { Method, Rounds } from "./comparison.ts";
 import { warnAboutUnusedFlags, warnIfThousandsSeparator } from "./flag_warnings.ts";
-import { type Fault, type List, parseFaultFlag } from "./flags.ts";
+import type { Fault, List } from "./flags.ts";
 import { appliesToOperation, chooseInFlight, type Goal } from "./goal.ts";
 import { buildReadWriteMix, defaultMix, isLock, mustRunAlone } from "./load/operations.ts";
 import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
@@ -93,11 +93,9 @@ export function readQuestion(flags: BenchFlags): Question {
       ...ensemble && { ensemble },
     };
   });
-  const faults = flags.killLeader
-    ? parseFaultFlag(`kill:leader@${Math.ceil(durationMs / 2)}ms`).map((fault) => ({
-      ...fault,
-      text: "--kill-leader",
-    }))
+  const halfwayMs = Math.ceil(durationMs / 2);
+  const faults: readonly Fault[] = flags.killLeader
+    ? [{ text: "--kill-leader", action: "kill", subject: "leader", atMs: halfwayMs, lengthMs: Infinity }]
     : flags.fault ?? [];
   for (const load of loads) checkLoad(load, flags);
   const variants = against === undefined
