@@ -49,13 +49,9 @@ export class CommandWithHints extends Command {
   /** If a flag that takes one value was given a list, names the flags that take lists. */
   override error(message: string, options?: ErrorOptions): never {
     const [, flag] = /^error: option '(--[\w-]+) <\w+>' argument '[^']*,/.exec(message) ?? [];
-    if (this.name() !== "bench" || flag === undefined || flagsWithCommas.includes(flag)) {
-      return super.error(message, options);
-    }
-    return super.error(
-      `${message} ${flag} takes one value. Only ${joinWords(listFlags)} take a list.`,
-      options,
-    );
+    const isMisplacedList = this.name() === "bench" && flag !== undefined && !flagsWithCommas.includes(flag);
+    const hint = isMisplacedList ? ` ${flag} takes one value. Only ${joinWords(listFlags)} take a list.` : "";
+    return super.error(message + hint, options);
   }
 
   #suggestCorrection(

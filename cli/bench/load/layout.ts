@@ -63,10 +63,8 @@ export function listDirectories(
     for (let level = 0; level < depth; level++) paths.push(`${root}/k${"/0".repeat(level)}`);
     for (let key = 0; key < keyCount; key += keysPerDirectory) paths.push(keyDirectory(root, depth, key));
   }
-  const created: ("c" | "e")[] = [];
-  if (needed.has("created")) created.push("c");
-  if (needed.has("ephemeral")) created.push("e");
-  for (const kind of created) {
+  for (const [znodes, kind] of [["created", "c"], ["ephemeral", "e"]] as const) {
+    if (!needed.has(znodes)) continue;
     paths.push(`${root}/${kind}`);
     for (let at = 0; at < createDirectories; at++) paths.push(createdDirectoryPath(root, kind, at));
   }
