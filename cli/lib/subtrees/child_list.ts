@@ -18,7 +18,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat, encodeStat, statBytes } from "../../../src/protocol/stat.ts";
 import { pause } from "../kit/pause.ts";
-import { listWithStats, sendRaw } from "./keeper_server.ts";
+import { listWithStats, sendRawRead } from "./keeper_server.ts";
 
 /** Number of names that are sorted without yielding to the event loop. */
 const runLength = 16_384;
@@ -107,10 +107,7 @@ export class ChildList {
 
 async function listRaw(client: ZooKeeper, path: string): Promise<JuteReader> {
   try {
-    return await sendRaw(client, OpCode.getChildren2, (body) => {
-      body.string(withChroot(client.chroot, path));
-      body.bool(false);
-    });
+    return await sendRawRead(client, OpCode.getChildren2, withChroot(client.chroot, path));
   } catch (error) {
     // Fall back to the client: the list is too long for one reply, or the tree is being read from files.
     if (error instanceof MarshallingError || error instanceof UnimplementedError) {

@@ -2,7 +2,7 @@ import { NoAuthError, NoNodeError, type ZooKeeper } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { limitsName, quotaRoot } from "../kit/explain_refusal.ts";
-import { sendRaw } from "./keeper_server.ts";
+import { sendRawRead } from "./keeper_server.ts";
 
 /** @returns The znodes of a subtree that have a quota, as paths relative to its root. @throws {ZkError} */
 export async function findQuotas(client: ZooKeeper, root: string): Promise<string[]> {
@@ -20,10 +20,7 @@ export async function findQuotas(client: ZooKeeper, root: string): Promise<strin
 async function listChildren(client: ZooKeeper, path: string): Promise<string[]> {
   try {
     if (client.chroot === "") return [...(await client.getChildren(path)).children];
-    const reply = await sendRaw(client, OpCode.getChildren2, (body) => {
-      body.string(path);
-      body.bool(false);
-    });
+    const reply = await sendRawRead(client, OpCode.getChildren2, path);
     return Array.from({ length: reply.int() }, () => reply.string() ?? "");
   } catch (error) {
     if (error instanceof NoNodeError || error instanceof NoAuthError) return [];

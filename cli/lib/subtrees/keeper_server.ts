@@ -91,27 +91,22 @@ async function sendIfSupported(
 }
 
 function getFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
-  let features = known.get(client);
-  if (features === undefined) {
-    features = readFeatures(client);
-    known.set(client, features);
+  return known.getOrInsertComputed(client, () => {
+    const features = readFeatures(client);
     // The next server may have other features.
     const stop = client.onState(() => {
       known.delete(client);
       stop();
     });
-  }
-  return features;
+    return features;
+  });
 }
 
 async function readFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
   // Send `exists` first: if the request below is the first on a connection, servers reply in ClickHouse's
   // format.
   const isThere = client.exists("/");
-  const flags = sendRaw(client, OpCode.getData, (body) => {
-    body.string("/keeper/feature_flags");
-    body.bool(false);
-  });
+  const flags = sendRawRead(client, OpCode.getData, "/keeper/feature_flags");
   const [, reply] = await Promise.allSettled([isThere, flags]);
   return reply.status === "rejected"
     ? new Set()
@@ -128,6 +123,14 @@ export async function waitForReconnect(client: ZooKeeper): Promise<void> {
   // Apache 3.4 may still answer one read before it closes.
   await client.exists("/").then(() => client.exists("/")).catch(() => {});
   await client.connected(reconnectMs);
+}
+
+/** Like {@link sendRaw}, for a read of one path that sets no watch. */
+export function sendRawRead(client: ZooKeeper, opCode: number, serverPath: string): Promise<JuteReader> {
+  return sendRaw(client, opCode, (body) => {
+    body.string(serverPath);
+    body.bool(false);
+  });
 }
 
 /** Sends a request as is, without adding the chroot. @returns The body of the reply. @throws {ZkError} */

@@ -1,5 +1,6 @@
 /** Reads and writes the znodes below /zookeeper/quota. */
 import { NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
+import { ifMissing } from "../../../src/client/errors.ts";
 import { withoutStat } from "../../../src/client/internals.ts";
 import { StatsTrack } from "../../../src/tree/stats_track.ts";
 import { failure } from "../kit/errors.ts";
@@ -10,15 +11,8 @@ const statsName = "zookeeper_stats";
 
 /** @throws {CliError} If a descendant has a quota. */
 export async function checkNoQuotaBelow(client: ZooKeeper, path: string, signal: AbortSignal): Promise<void> {
-  const own = `${quotaRoot}${path}`;
-  let paths: string[];
-  try {
-    paths = await listSubtree(client, own, { signal });
-  } catch (error) {
-    if (error instanceof NoNodeError) return;
-    throw error;
-  }
-  const other = paths.find((each) => each.endsWith(`/${limitsName}`) && each !== quotaLimitsPath(path));
+  const paths = await listSubtree(client, `${quotaRoot}${path}`, { signal }).catch(ifMissing);
+  const other = paths?.find((each) => each.endsWith(`/${limitsName}`) && each !== quotaLimitsPath(path));
   if (other === undefined) return;
   const child = other.slice(quotaRoot.length, -limitsName.length - 1);
   throw failure(`${path} has a child ${child} which has a quota`, { code: "QUOTAEXISTS", path });

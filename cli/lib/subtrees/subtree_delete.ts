@@ -1,5 +1,6 @@
 /** Deletes whole subtrees, although others may change them meanwhile. */
 import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
+import { ifMissing } from "../../../src/client/errors.ts";
 import { failure } from "../kit/errors.ts";
 import { formatZkError } from "../kit/error_text.ts";
 import { isReservedPath } from "../kit/explain_refusal.ts";
@@ -120,12 +121,7 @@ async function deleteOneByOne(
   done: (count: number) => void,
 ): Promise<void> {
   await forEachPipelined(paths, walkRequestsMax, signal, async (path) => {
-    try {
-      await client.delete(path);
-      done(1);
-    } catch (error) {
-      if (!(error instanceof NoNodeError)) throw error;
-    }
+    await client.delete(path).then(() => done(1), ifMissing);
   });
 }
 

@@ -5,12 +5,11 @@
 import { BadArgumentsError, NoNodeError, UnimplementedError, type ZooKeeper } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
 import type { JuteReader } from "../../../src/jute/reader.ts";
-import type { JuteWriter } from "../../../src/jute/writer.ts";
 import { kindFolder } from "../../../src/protocol/create_mode.ts";
 import { readMultiHeader, writeMultiEnd, writeMultiHeader } from "../../../src/protocol/multi_header.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { statBytes } from "../../../src/protocol/stat.ts";
-import { sendRaw } from "./keeper_server.ts";
+import { sendRaw, sendRawRead } from "./keeper_server.ts";
 
 /** The kinds of znodes that do not end with a session. */
 export type LastingKind = "persistent" | "container" | { readonly ttlMs: number };
@@ -21,7 +20,7 @@ export type LastingKind = "persistent" | "container" | { readonly ttlMs: number 
  */
 export async function kindOf(client: ZooKeeper, path: string): Promise<LastingKind | null> {
   try {
-    return decodeKind(await sendRaw(client, OpCode.getData, (body) => encodeRequest(body, client, path)));
+    return decodeKind(await sendRawRead(client, OpCode.getData, toKindPath(client, path)));
   } catch (error) {
     if (error instanceof NoNodeError || error instanceof UnimplementedError) return null;
     throw error;
@@ -39,7 +38,8 @@ export async function readKinds(
   const reply = await sendRaw(client, OpCode.multiRead, (body) => {
     for (const path of paths) {
       writeMultiHeader(body, OpCode.getData);
-      encodeRequest(body, client, path);
+      body.string(toKindPath(client, path));
+      body.bool(false);
     }
     writeMultiEnd(body);
   }).catch((error: unknown) => {
@@ -54,9 +54,8 @@ export async function readKinds(
   }));
 }
 
-function encodeRequest(body: JuteWriter, { chroot }: ZooKeeper, path: string): void {
-  body.string(`${kindFolder}${withChroot(chroot, path)}`);
-  body.bool(false);
+function toKindPath({ chroot }: ZooKeeper, path: string): string {
+  return `${kindFolder}${withChroot(chroot, path)}`;
 }
 
 function decodeKind(reply: JuteReader): LastingKind | null {

@@ -14,7 +14,7 @@ import { hasHiddenHash } from "../../kit/text/acl_text.ts";
 import { isAuthEntry } from "../acls.ts";
 import { type Logins, readLogins } from "../logins.ts";
 import { loadOwnLogin, ownUser } from "./own_login.ts";
-import type { ZnodeContent } from "../subtree.ts";
+import type { SourceZnode } from "./plan.ts";
 
 /**
  * Each login gets one entry for each of these sets of permissions. The split is unusual, so a later call
@@ -34,11 +34,6 @@ const counterPerms = Perms.create | Perms.delete | Perms.read;
 /** The schemes that every server knows, and whose ids it checks as `findViolatedIdSyntax` does. */
 const checkedSchemes: readonly (string | null)[] = ["world", "digest", "ip", "auth"];
 
-interface Source {
-  readonly znode: ZnodeContent;
-  readonly isParent: boolean;
-}
-
 /** Builds and recognises the ACLs that have extra entries for this client. */
 export class LimitedParents {
   readonly #client: ZooKeeper;
@@ -53,7 +48,7 @@ export class LimitedParents {
   }
 
   /** True if a new znode needs extra ACL entries so that this client can create its children. */
-  static needsExtraAclEntries({ znode, isParent }: Source): boolean {
+  static needsExtraAclEntries({ znode, isParent }: SourceZnode): boolean {
     return isParent && !allows(znode.acl, znode.sequence === undefined ? Perms.create : counterPerms);
   }
 
@@ -89,7 +84,7 @@ export class LimitedParents {
    *
    * @param extendedPath A znode with the temporary ACL entries. Only they tell the ids of this client.
    */
-  async keepsAccess(extendedPath: string, sources: readonly Source[]): Promise<boolean> {
+  async keepsAccess(extendedPath: string, sources: readonly SourceZnode[]): Promise<boolean> {
     const ids = listOwnEntries((await this.#client.getAcl(extendedPath)).acl);
     return sources.every(({ znode, isParent }) =>
       allows(znode.acl, isParent ? counterPerms : Perms.read, ids)
@@ -138,10 +133,7 @@ export class LimitedParents {
 
   /** @returns True if an interrupted run created an ancestor of the znode, and thus the znode too. */
   hasUnfinishedAncestor(path: string): Promise<boolean> {
-    const parent = parentPath(path);
-    const known = this.#unfinished.get(parent) ?? this.#isUnfinished(parent);
-    this.#unfinished.set(parent, known);
-    return known;
+    return this.#unfinished.getOrInsertComputed(parentPath(path), (parent) => this.#isUnfinished(parent));
   }
 
   async #isUnfinished(path: string): Promise<boolean> {

@@ -15,8 +15,8 @@ let unsaved: string | undefined;
  *
  * @returns Such as `zoon-restore:PASSWORD`.
  */
-export function loadOwnLogin(env: Readonly<Record<string, string | undefined>> = process.env): string {
-  const file = resolveStateFilePath("restore_login", env);
+export function loadOwnLogin(): string {
+  const file = resolveStateFilePath("restore_login", process.env);
   const password = (file && readPassword(file)) ?? (unsaved ??= makePassword());
   return `${ownUser}:${password}`;
 }

@@ -2,7 +2,7 @@
 import { type Acl, ErrorCode, NoAuthError, NoNodeError, type ZooKeeper } from "../../../../mod.ts";
 import { withChroot } from "../../../../src/client/connection_string.ts";
 import { findIdProblem } from "../../../../src/protocol/acl.ts";
-import { createZkError } from "../../../../src/client/errors.ts";
+import { createZkError, ifMissing } from "../../../../src/client/errors.ts";
 import { parentPath } from "../../../../src/protocol/path.ts";
 import { type CliError, failure, wrongUsage } from "../../kit/errors.ts";
 import { isReservedPath } from "../../kit/explain_refusal.ts";
@@ -372,7 +372,7 @@ class Planner {
       }
       return { oldAcl: acl, aclVersion: stat.aversion };
     } catch (error) {
-      if (!(error instanceof NoAuthError) || acls === "replace") return nullIfMissing(error) ?? undefined;
+      if (!(error instanceof NoAuthError) || acls === "replace") return ifMissing(error) ?? undefined;
       if (acls === "compare") this.#hiddenAcls.push(path);
     }
   }
@@ -381,7 +381,7 @@ class Planner {
   async #peekAcl(path: string): Promise<readonly Acl[] | undefined> {
     return this.#options.pending?.findAcl(path) ?? await fetchAcl(this.#client, path).then(
       ({ acl }) => acl,
-      (error: unknown) => error instanceof NoAuthError ? undefined : nullIfMissing(error) ?? undefined,
+      (error: unknown) => error instanceof NoAuthError ? undefined : ifMissing(error) ?? undefined,
     );
   }
 
@@ -419,7 +419,7 @@ class Planner {
     const { signal, pending } = this.#options;
     const closed: string[] = [];
     const onError = collectForbidden(closed);
-    const listed = await listSubtree(this.#client, this.#target, { signal, onError }).catch(nullIfMissing);
+    const listed = await listSubtree(this.#client, this.#target, { signal, onError }).catch(ifMissing);
     for (const path of closed) {
       if (this.#isSpared(path) || this.#isHidden(path) || this.#closed.has(path)) continue;
       if (await this.#parents.hasUnfinishedAncestor(path)) continue;
@@ -482,13 +482,8 @@ async function readZnode(client: ZooKeeper, path: string, withData: boolean): Pr
       : { data: undefined, stat: await client.exists(path) };
     return stat && toTargetZnode(stat, data);
   } catch (error) {
-    return error instanceof NoAuthError ? { ...newZnode, version: -1, refusal: error } : nullIfMissing(error);
+    return error instanceof NoAuthError ? { ...newZnode, version: -1, refusal: error } : ifMissing(error);
   }
-}
-
-function nullIfMissing(error: unknown): null {
-  if (error instanceof NoNodeError) return null;
-  throw error;
 }
 
 function isUnmatchableDigest(entry: Acl): boolean {
