@@ -37,9 +37,7 @@ const kafkaSecure = "ssl.client.enable";
  *   {@link flagVariables}. The file takes precedence.
  * @throws {CliError} If the file cannot be read.
  */
-export function readApacheClientSettings(
-  environment: Readonly<Record<string, string | undefined>>,
-): ClientSettings {
+export function readApacheClientSettings(environment: NodeJS.ProcessEnv): ClientSettings {
   const settings = new Map<string, ClientSetting>();
   const keys = new Set<string>();
   const add = (key: string, setting: ClientSetting) => {

@@ -5,7 +5,6 @@ import {
   findKerberosSection,
   findLoginUser,
   type JavaProperties,
-  type LoginModule,
   parseJaas,
   resolveJaasPath,
 } from "../../../src/config/jaas.ts";
@@ -25,20 +24,18 @@ import { readApacheText } from "../kit/files/read_named_file.ts";
  */
 export function readJaasUser(
   file: string | undefined,
-  environment: Readonly<Record<string, string | undefined>>,
+  environment: NodeJS.ProcessEnv,
 ): SaslOptions | SaslMechanism | undefined {
   const path = file ?? (environment[jaasVariable] || undefined);
   const settings = readApacheClientSettings(environment);
-  const propertyOf: JavaProperties = (name) =>
-    settings(name.replace(/^zookeeper\./, ""))?.value ?? getBuiltInProperty(name);
-  if (path !== undefined) return parseLogin(path, "Client", propertyOf, settings);
+  if (path !== undefined) return parseLogin(path, "Client", settings);
   const named = settings("java.security.auth.login.config");
   if (named === undefined || settings("sasl.client")?.value.toLowerCase() === "false") return undefined;
   const section = settings("sasl.clientconfig")?.value ?? "Client";
-  const namedPath = resolveJaasPath(named.value, propertyOf);
+  const namedPath = resolveJaasPath(named.value, toJavaProperties(settings));
   // JVMFLAGS may be meant for a server, whose JAAS file may lack a client section or be unreadable.
   try {
-    if (named.where === "JVMFLAGS" && readLoginModules(namedPath, section, propertyOf) === undefined) {
+    if (named.where === "JVMFLAGS" && readLoginModules(namedPath, section, settings) === undefined) {
       return undefined;
     }
   } catch (error) {
@@ -46,30 +43,25 @@ export function readJaasUser(
     writeErr(`zoon: JVMFLAGS: ${error.message}. Connecting without a SASL login\n`);
     return undefined;
   }
-  return parseLogin(namedPath, section, propertyOf, settings);
+  return parseLogin(namedPath, section, settings);
+}
+
+function toJavaProperties(settings: ClientSettings): JavaProperties {
+  return (name) => settings(name.replace(/^zookeeper\./, ""))?.value ?? getBuiltInProperty(name);
 }
 
 /** @returns The login modules of a JAAS section; undefined if the section is missing. @throws {CliError} */
-function readLoginModules(
-  path: string,
-  section: string,
-  propertyOf: JavaProperties,
-): readonly LoginModule[] | undefined {
+function readLoginModules(path: string, section: string, settings: ClientSettings) {
   try {
-    return parseJaas(readApacheText(path), propertyOf).get(section);
+    return parseJaas(readApacheText(path), toJavaProperties(settings)).get(section);
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     throw wrongUsage(`${path}:${error.line}: ${error.message}`);
   }
 }
 
-function parseLogin(
-  path: string,
-  section: string,
-  propertyOf: JavaProperties,
-  settings: ClientSettings,
-): SaslOptions | SaslMechanism {
-  const modules = readLoginModules(path, section, propertyOf);
+function parseLogin(path: string, section: string, settings: ClientSettings): SaslOptions | SaslMechanism {
+  const modules = readLoginModules(path, section, settings);
   const kerberos = modules && findKerberosSection(modules);
   if (kerberos !== undefined) return makeKerberosMechanism(kerberos, modules!, settings);
   const user = modules === undefined ? { problem: "does not exist" } : findLoginUser(modules);

@@ -23,8 +23,6 @@ import { wrongUsage } from "../kit/errors.ts";
 import { decodeNamedFile, readNamedFile } from "../kit/files/read_named_file.ts";
 import { passwordVariable, tlsVariables } from "./tls_flags.ts";
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
 let known: { readonly options: TlsOptions | undefined } | null = null;
 let ownOptions = {};
 
@@ -78,7 +76,7 @@ function readStorePassword({ password, passwordPath }: Pick<StoreFile, "password
 }
 
 /** Reads the files that the environment names. They may be PEM, PKCS12 or JKS. @throws {CliError} */
-export function loadTlsOptions(environment: Environment): TlsOptions | undefined {
+export function loadTlsOptions(environment: NodeJS.ProcessEnv): TlsOptions | undefined {
   const files = findTlsFiles(environment);
   if (files === undefined) return undefined;
   const { ca, cert, key, caPassword, keyPassword } = files;
@@ -146,7 +144,7 @@ interface Files {
 }
 
 /** @returns The TLS files to use; undefined if no setting enables TLS. */
-function findTlsFiles(environment: Environment): Files | undefined {
+function findTlsFiles(environment: NodeJS.ProcessEnv): Files | undefined {
   const value = (name: keyof typeof tlsVariables) => environment[tlsVariables[name]] || undefined;
   const password = environment[passwordVariable] ?? "";
   const [ca, cert, key] = [value("ca"), value("cert"), value("key")];

@@ -9,8 +9,6 @@ import { describeFileError } from "../kit/files/file_reason.ts";
 import { warnOnce } from "../kit/output.ts";
 import { describeEmptyValue } from "../kit/command_line/value_warnings.ts";
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
 /**
  * Reads the credentials of the flags, the file and the environment; each may have several lines.
  * `sasl:user:password` logs in by SASL, as a JAAS file does. All others are sent as they are.
@@ -19,7 +17,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
  */
 export function readCredentials(
   { auth = [], authFile, jaas }: CredentialFlags,
-  environment: Environment = process.env,
+  environment: NodeJS.ProcessEnv = process.env,
 ): Pick<ClientOptions, "sasl"> & { readonly auth: readonly Credentials[] } {
   // With the scheme digest a wrong password is not an error: it just gives a different id. All flags are
   // checked for a carriage return.

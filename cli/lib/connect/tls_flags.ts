@@ -1,4 +1,4 @@
-import { type CommandUnknownOpts, Option } from "@commander-js/extra-typings";
+import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { resolve } from "node:path";
 
 /**
@@ -19,14 +19,10 @@ export const passwordVariable = "ZOON_KEY_PASSWORD";
 /** Gives a command the flags `--tls`, `--ca`, `--cert` and `--key`. */
 export function withTlsFlags<C extends CommandUnknownOpts>(command: C): C {
   command
-    .addOption(new Option("--tls", "connect to the secure port over TLS; implied by --ca, --cert and --key"))
-    .addOption(
-      new Option("--ca <file>", "CA that signed the servers' certificates (default: the system's)"),
-    )
-    .addOption(new Option("--cert <file>", "client certificate, if the servers ask for one"))
-    .addOption(
-      new Option("--key <file>", `private key, if not in --cert; password in ${passwordVariable}`),
-    )
+    .option("--tls", "connect to the secure port over TLS; implied by --ca, --cert and --key")
+    .option("--ca <file>", "CA that signed the servers' certificates (default: the system's)")
+    .option("--cert <file>", "client certificate, if the servers ask for one")
+    .option("--key <file>", `private key, if not in --cert; password in ${passwordVariable}`)
     .hook("preAction", (_command, action) => setTlsVariables(action.opts()));
   return command;
 }

@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
 import { isProcessRunning } from "../../../../src/io/process/is_running.ts";
+import { readSystemFile } from "../../../../src/io/process/system_file.ts";
 import { readConnectionString } from "../server_addresses.ts";
 import { connectLauncher, launcherSocketName, toSocketAddress } from "./launcher_socket.ts";
 
@@ -69,10 +70,6 @@ export async function isLauncherRunning(dataDir: string): Promise<boolean> {
 
 /** @returns The process id in a file; undefined if there is none. */
 export function readPid(path: string): number | undefined {
-  try {
-    const [, digits] = /^([1-9][0-9]{0,9})\s*$/.exec(readFileSync(path, "latin1")) ?? [];
-    return digits === undefined ? undefined : Number(digits);
-  } catch {
-    return undefined;
-  }
+  const [, digits] = /^([1-9][0-9]{0,9})\s*$/.exec(readSystemFile(path, "latin1")) ?? [];
+  return digits === undefined ? undefined : Number(digits);
 }
