@@ -28,7 +28,7 @@ export function getProgramNameForAnyDirectory(): string {
 }
 
 /** @returns The name that starts this program without a path; undefined if there is none. */
-export function findInstalledName(): string | undefined {
+function findInstalledName(): string | undefined {
   // The npm package's launcher passes the name, since its executable is in a cache directory.
   const { ZOON_CALLED_AS: name } = process.env;
   return name ?? (!isCompiled() || Bun.which("zoon") === process.execPath ? "zoon" : undefined);

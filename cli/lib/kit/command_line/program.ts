@@ -229,13 +229,8 @@ export async function runProgram(
     // The client is loaded late, since many commands do not need it.
     const { ZkError } = await import("../../../../src/client/errors.ts");
     const problem = error instanceof ZkError ? error.message : describeUnusableFile(error);
-    if (problem !== undefined) {
-      complain(problem);
-      return ExitCode.failed;
-    }
-    complain(
-      `this is a bug in zoon: ${error instanceof Error ? error.stack ?? error.message : String(error)}`,
-    );
+    const details = error instanceof Error ? error.stack ?? error.message : String(error);
+    complain(problem ?? `this is a bug in zoon: ${details}`);
     return ExitCode.failed;
   }
 }

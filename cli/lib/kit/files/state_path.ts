@@ -5,12 +5,8 @@ import { join } from "node:path";
  * @returns Where a file of this user belongs: `zoon/NAME` in `XDG_STATE_HOME` if set, else `~/.zoon_NAME`.
  *   Null if the user has no home directory.
  */
-export function resolveStateFilePath(
-  name: string,
-  env: Readonly<Record<string, string | undefined>>,
-): string | null {
-  const state = env.XDG_STATE_HOME;
-  if (state !== undefined && state !== "") return join(state, "zoon", name);
+export function resolveStateFilePath(name: string, env: NodeJS.ProcessEnv): string | null {
+  if (env.XDG_STATE_HOME) return join(env.XDG_STATE_HOME, "zoon", name);
   try {
     return join(env.HOME || homedir(), `.zoon_${name}`);
   } catch {

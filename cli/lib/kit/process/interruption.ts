@@ -16,17 +16,11 @@ export const interruptedTooLate = "Interrupted, but the command ran to completio
 export class StopRequests {
   readonly #first = new AbortController();
   readonly #second = new AbortController();
-  #firstMs = 0;
-
   /** Aborts at the first request to stop. */
-  get signal(): AbortSignal {
-    return this.#first.signal;
-  }
-
+  readonly signal = this.#first.signal;
   /** Aborts at the second request to stop. */
-  get abandon(): AbortSignal {
-    return this.#second.signal;
-  }
+  readonly abandon = this.#second.signal;
+  #firstMs = 0;
 
   request(): void {
     if (this.signal.aborted) {

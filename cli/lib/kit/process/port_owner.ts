@@ -92,14 +92,11 @@ function findOwnerWithSystemTool(port: number): PortOwner | undefined {
 
 function findSocketOwner(sockets: readonly Socket[], procDirectory: string): PortOwner | undefined {
   if (sockets.length === 0) return undefined;
-  const inodes = new Set(sockets.map(({ inode }) => inode));
+  const links = new Set(sockets.map(({ inode }) => `socket:[${inode}]`));
   for (const pid of listProcEntries(procDirectory).filter((name) => /^[0-9]+$/.test(name))) {
-    for (const descriptor of listProcEntries(`${procDirectory}/${pid}/fd`)) {
-      const target = readProcLink(`${procDirectory}/${pid}/fd/${descriptor}`);
-      const [, inode] = /^socket:\[([0-9]+)\]$/.exec(target) ?? [];
-      if (inode !== undefined && inodes.has(inode)) {
-        return { pid: Number(pid), name: readSystemFile(`${procDirectory}/${pid}/comm`).trim() };
-      }
+    const descriptors = `${procDirectory}/${pid}/fd`;
+    if (listProcEntries(descriptors).some((name) => links.has(readProcLink(`${descriptors}/${name}`)))) {
+      return { pid: Number(pid), name: readSystemFile(`${procDirectory}/${pid}/comm`).trim() };
     }
   }
   return undefined;

@@ -1,6 +1,7 @@
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync, openSync } from "node:fs";
 import { loadLibcFunction } from "../../../../src/io/process/libc.ts";
 import { onParentEnd } from "../../../../src/io/process/parent_process.ts";
+import { readSystemFile } from "../../../../src/io/process/system_file.ts";
 import { writeErr } from "../output.ts";
 
 /** The line that a service logs on SIGHUP. */
@@ -57,11 +58,7 @@ function isHangupIgnored(): boolean {
     const action = Buffer.alloc(256);
     return loadLibcFunction("sigaction")?.(1, 0, action) === 0 && action.readBigUInt64LE() === 1n;
   }
-  try {
-    const [, ignored] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(readFileSync("/proc/self/status", "latin1"))!;
-    // Bit 0 stands for signal 1, SIGHUP.
-    return (parseInt(ignored.slice(-1), 16) & 1) === 1;
-  } catch {
-    return false;
-  }
+  const [, ignored = "0"] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(readSystemFile("/proc/self/status")) ?? [];
+  // Bit 0 stands for signal 1, SIGHUP.
+  return (parseInt(ignored.slice(-1), 16) & 1) === 1;
 }

@@ -28,12 +28,10 @@ const entryEnd = /(?<!\\),(?!\s*[A-Za-z][\w.]*=)/;
  * @see Apache's AclParser
  */
 export function parseAcl(text: string): ParsedAcl {
-  const acl: Acl[] = [];
   const complaints: string[] = [];
-  for (const part of text.replace(/,+$/, "").split(entryEnd)) {
-    const entry = parseAclEntry(part, complaints);
-    if (entry !== null) acl.push(entry);
-  }
+  const acl = text.replace(/,+$/, "").split(entryEnd).flatMap((part) =>
+    parseAclEntry(part, complaints) ?? []
+  );
   return { acl, complaints };
 }
 
@@ -91,15 +89,6 @@ export function aclToJson(acl: readonly Acl[]): Json {
   return acl.map(({ scheme, id, perms }) => ({ scheme, id, perms: formatPerms(perms) }));
 }
 
-const juteEscapes: Readonly<Record<string, string>> = {
-  "\0": "%00",
-  "\n": "%0A",
-  "\r": "%0D",
-  ",": "%2C",
-  "}": "%7D",
-  "%": "%25",
-};
-
 function formatJuteString(text: string | null): string {
-  return text === null ? "" : `'${showText(text.replace(/[\0\n\r,}%]/g, (char) => juteEscapes[char]))}`;
+  return text === null ? "" : `'${showText(text.replace(/[\0\n\r,}%]/g, encodeURIComponent))}`;
 }

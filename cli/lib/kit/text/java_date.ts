@@ -1,8 +1,5 @@
 /** Formats times like Java's Date.toString(), as zkCli does. */
 
-const days = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
-const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
-
 /** Locales to search for a time zone's abbreviation. Each locale knows only the zones of its own region. */
 const zoneLocales = ["en-US", "en-GB", "en-AU", "en-NZ", "en-IN", "en-ZA", "ja-JP", "ko-KR"];
 
@@ -16,8 +13,9 @@ export function formatLikeJavaDate(ms: number): string {
   const date = new Date(ms);
   const two = (value: number) => String(value).padStart(2, "0");
   const time = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
-  const day = `${days[date.getDay()]} ${months[date.getMonth()]} ${two(date.getDate())}`;
-  return `${day} ${time} ${getZoneName(date)} ${date.getFullYear()}`;
+  const minutes = -date.getTimezoneOffset();
+  const zone = zoneNames.getOrInsertComputed(minutes, () => findZoneName(date, minutes));
+  return `${date.toDateString().slice(0, "Fri Nov 20".length)} ${time} ${zone} ${date.getFullYear()}`;
 }
 
 /**
@@ -25,16 +23,6 @@ export function formatLikeJavaDate(ms: number): string {
  * another one.
  */
 const zoneNames = new Map<number, string>();
-
-function getZoneName(date: Date): string {
-  const minutes = -date.getTimezoneOffset();
-  let name = zoneNames.get(minutes);
-  if (name === undefined) {
-    name = findZoneName(date, minutes);
-    zoneNames.set(minutes, name);
-  }
-  return name;
-}
 
 /** Intl is slow to load, so UTC, the usual time zone of servers, is recognised without its locales. */
 function findZoneName(date: Date, minutes: number): string {

@@ -31,9 +31,12 @@ export function formatTableLines(
   rows: readonly (readonly Cell[])[],
   { width = Infinity, paint = plain }: TableOptions = {},
 ): string[] {
-  const cells = [columns.map(({ title }): Cell => ({ text: title, style: "dim" })), ...rows];
+  const titles = columns.map(({ title }): Cell => ({ text: title, style: "dim" }));
+  const cells = [titles, ...rows].map((row) =>
+    row.map((cell) => typeof cell === "string" ? { text: cell, style: undefined } : cell)
+  );
   const widths = columns.map((_, column) =>
-    cells.reduce((most, row) => Math.max(most, widthOf(row[column])), 0)
+    cells.reduce((most, row) => Math.max(most, Bun.stringWidth(row[column].text)), 0)
   );
   const shown = selectFittingColumns(columns, widths, width);
   return cells.map((row) => {
@@ -42,9 +45,10 @@ export function formatTableLines(
     shown.forEach((column, place) => {
       const before = place === 0 ? "" : gap;
       const cellWidth = Math.max(0, Math.min(widths[column], room - before.length));
-      const text = truncateToWidth(cellText(row[column]), cellWidth);
+      const { style, text: whole } = row[column];
+      const text = truncateToWidth(whole, cellWidth);
       const blanks = " ".repeat(cellWidth - Bun.stringWidth(text));
-      const styled = applyCellStyle(row[column], text, paint);
+      const styled = style === undefined || text === "" ? text : paint(style, text);
       const last = place === shown.length - 1;
       line += (cellWidth === 0 ? "" : before) +
         (columns[column].right ? blanks + styled : last ? styled : styled + blanks);
@@ -80,16 +84,4 @@ function selectFittingColumns(
     shown = shown.filter((column) => column !== first);
   }
   return shown;
-}
-
-function cellText(cell: Cell): string {
-  return typeof cell === "string" ? cell : cell.text;
-}
-
-function widthOf(cell: Cell): number {
-  return Bun.stringWidth(cellText(cell));
-}
-
-function applyCellStyle(cell: Cell, text: string, paint: Paint): string {
-  return typeof cell === "string" || text === "" ? text : paint(cell.style, text);
 }
