@@ -39,12 +39,12 @@ const readLock = /(__READ__|__rlock__)[-\d]+$/;
 
 /** One run of a command such as `zoon lock`: its session, the signals it gets, and the command it runs. */
 export class HeldRun implements AsyncDisposable {
+  readonly #controller = new AbortController();
   /** Aborts when zoon receives a termination signal. */
-  readonly signal: AbortSignal;
+  readonly signal = this.#controller.signal;
   readonly #flags: ClientFlags;
   readonly #waitMs: number;
   readonly #signals: SignalListener;
-  readonly #controller = new AbortController();
   #client: ZooKeeper | null = null;
   #child: ChildCommand | null = null;
   #endedBy: CommandSignal | null = null;
@@ -53,7 +53,6 @@ export class HeldRun implements AsyncDisposable {
   constructor(flags: ClientFlags, waitMs = 0) {
     this.#flags = flags;
     this.#waitMs = waitMs;
-    this.signal = this.#controller.signal;
     this.#signals = new SignalListener((name) => this.#onSignal(name));
   }
 
@@ -83,29 +82,25 @@ export class HeldRun implements AsyncDisposable {
     }
   }
 
+  /** @throws {CliError} If no session opened in time. The message gives the reason for each server. */
   async #session(): Promise<ZooKeeper> {
     const isFirst = this.#client === null;
     if (this.#client !== null && this.#client.state !== "expired") return this.#client;
     const servers = await resolveServers(this.#flags);
     try {
       const client = this.#client = openClient(servers, buildClientOptions(this.#flags));
-      const waiting = this.#waitForServer(client, servers, isFirst ? this.#waitMs : Infinity);
+      const waiting = keepWaitingForSession(client, servers, isFirst ? this.#waitMs : Infinity, this.signal);
       const asked = new Promise<never>((_, reject) => {
         this.signal.addEventListener("abort", () => reject(this.signal.reason));
       });
-      await Promise.race([waiting, asked]);
+      const problem = await Promise.race([waiting, asked]);
+      if (problem !== null && !this.signal.aborted) throw new CliError(ExitCode.zoonFailed, problem);
       return client;
     } catch (error) {
       if (error instanceof BadArgumentsError) throw wrongUsage(error.reason);
       if (error instanceof AuthFailedError) throw new CliError(ExitCode.zoonFailed, error.reason);
       throw error;
     }
-  }
-
-  /** @throws {CliError} If no session opened in time. The message gives the reason for each server. */
-  async #waitForServer(client: ZooKeeper, servers: string, waitMs: number): Promise<void> {
-    const problem = await keepWaitingForSession(client, servers, waitMs, this.signal);
-    if (problem !== null && !this.signal.aborted) throw new CliError(ExitCode.zoonFailed, problem);
   }
 
   /** @throws {CliError} If this process runs under a lock at `path`, and would wait for itself. */
@@ -176,13 +171,8 @@ export class HeldRun implements AsyncDisposable {
     const end = AbortSignal.any([lock.signal, this.signal]);
     const delayMs = untilMs - performance.now();
     if (delayMs <= 0 || end.aborted) return;
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, delayMs);
-      end.addEventListener("abort", () => {
-        clearTimeout(timer);
-        resolve();
-      });
-    });
+    const { setTimeout: sleep } = process.getBuiltinModule("node:timers/promises");
+    await sleep(delayMs, undefined, { signal: end }).catch(() => {});
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
