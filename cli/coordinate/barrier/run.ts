@@ -1,19 +1,13 @@
 import { ZkError, type ZooKeeper } from "../../../mod.ts";
 import { Barrier, DoubleBarrier, WaitTimeoutError } from "../../../src/recipes/mod.ts";
-import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
+import type { defineBarrierCommand } from "./command.ts";
 
-/** Values of the flags of `zoon barrier`. */
-export interface BarrierFlags extends ClientFlags {
-  readonly set?: true;
-  readonly remove?: true;
-  readonly count?: number;
-  readonly timeout?: number;
-}
+type BarrierFlags = ReturnType<ReturnType<typeof defineBarrierCommand>["opts"]>;
 
 /**
  * Sets, removes or waits at a barrier.

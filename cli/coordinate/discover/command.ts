@@ -44,6 +44,6 @@ export function defineDiscoverCommand() {
     .addHelpText("after", more)
     .action(async (path, name, command, flags) => {
       const { runDiscover } = await import("./run.ts");
-      process.exitCode = await runDiscover({ path, name, command }, flags);
+      process.exitCode = await runDiscover(path, name, command, flags);
     });
 }

@@ -17,23 +17,9 @@ import { formatServer } from "../../../src/client/connection_string.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
-import type { ClientFlags } from "../../lib/connect/client_flags.ts";
+import type { defineDiscoverCommand } from "./command.ts";
 
-export interface DiscoverFlags extends ClientFlags {
-  readonly one?: true;
-  readonly wait?: true;
-  /** The value of `--timeout`, in ms. */
-  readonly timeout?: number;
-  readonly register?: string;
-  readonly payload?: string;
-  readonly json?: true;
-}
-
-export interface DiscoverOperands {
-  readonly path: string;
-  readonly name: string | undefined;
-  readonly command: readonly string[];
-}
+type DiscoverFlags = ReturnType<ReturnType<typeof defineDiscoverCommand>["opts"]>;
 
 /**
  * Prints services or instances, or registers one.
@@ -41,9 +27,13 @@ export interface DiscoverOperands {
  * @returns The exit code.
  * @throws {CliError}
  */
-export async function runDiscover(operands: DiscoverOperands, flags: DiscoverFlags): Promise<number> {
-  const path = requireValidPath(operands.path);
-  const { name, command } = operands;
+export async function runDiscover(
+  text: string,
+  name: string | undefined,
+  command: readonly string[],
+  flags: DiscoverFlags,
+): Promise<number> {
+  const path = requireValidPath(text);
   const registration = parseRegistration(name, flags);
   if (registration === null && command.length > 0) {
     throw wrongUsage(`unexpected argument "${command[0]}": a command needs --register`);

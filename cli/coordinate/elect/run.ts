@@ -1,6 +1,5 @@
 import { ZkError } from "../../../mod.ts";
 import { type Candidate, Election, type Lock, LockTimeoutError } from "../../../src/recipes/mod.ts";
-import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { chooseGraceMs, type HeldEnd, HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
@@ -8,17 +7,9 @@ import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { refuseMixedLockKinds } from "../../lib/user_command/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
+import type { defineElectCommand } from "./command.ts";
 
-/** Values of the flags of `zoon elect`. */
-export interface ElectFlags extends ClientFlags {
-  readonly id?: string;
-  readonly observe?: true;
-  readonly once?: true;
-  readonly timeout?: number;
-  readonly grace?: number;
-  readonly strict?: true;
-  readonly json?: true;
-}
+type ElectFlags = ReturnType<ReturnType<typeof defineElectCommand>["opts"]>;
 
 /**
  * Campaigns, and runs a command while leading; or prints who leads.

@@ -7,29 +7,15 @@ import {
   ReadWriteLock,
   Semaphore,
 } from "../../../src/recipes/mod.ts";
-import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { CliError, ExitCode } from "../../lib/kit/errors.ts";
 import { chooseGraceMs, HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { refuseMixedLockKinds } from "../../lib/user_command/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
+import type { defineLockCommand } from "./command.ts";
 
-/** Values of the flags of `zoon lock`. */
-export interface LockFlags extends ClientFlags {
-  readonly timeout?: number;
-  readonly try?: true;
-  readonly shared?: true;
-  readonly holders?: number;
-  readonly data?: string;
-  readonly layout: "curator" | "kazoo";
-  readonly grace?: number;
-  readonly hold?: number;
-  readonly strict?: true;
-  readonly conflictExitCode?: number;
-  readonly json?: true;
-  readonly quiet?: true;
-}
+type LockFlags = ReturnType<ReturnType<typeof defineLockCommand>["opts"]>;
 
 /**
  * Runs a command while it holds a lock.

@@ -16,25 +16,15 @@ import {
   SignalListener,
 } from "../../lib/user_command/child_command.ts";
 import { getSignalExitCode } from "../../lib/kit/process/interruption.ts";
-import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { openSessionFromFlags, reopenSessionFromFlags } from "../../lib/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { escapeData, showText, toBase64, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
+import type { defineWatchCommand } from "./command.ts";
 
-/** Values of the flags of `zoon watch`. */
-export interface WatchFlags extends ClientFlags {
-  readonly recursive?: true;
-  readonly once?: true;
-  /** The value of `--timeout`, in ms. */
-  readonly timeout?: number;
-  readonly initial?: true;
-  readonly data?: true;
-  readonly keepGoing?: true;
-  readonly json?: true;
-}
+export type WatchFlags = ReturnType<ReturnType<typeof defineWatchCommand>["opts"]>;
 
 /** A change, as this command reports it. */
 interface Change {
