@@ -46,9 +46,8 @@ Examples:
  */
 class ShellCommandLine extends Command {
   override parseOptions(args: string[]): { operands: string[]; unknown: string[] } {
-    const longFlags = ["--help", ...this.options.map(({ long }) => long!)];
-    const known = args[0] === "--as-zkcli" ? dropUnknownFlags(args, longFlags) : args;
-    const ours = fromApacheFlags(known, (flag, advice) => {
+    const known = args[0] === "--as-zkcli" ? dropUnknownFlags(args, this.options) : args;
+    const ours = fromApacheFlags(known, this.options, (flag, advice) => {
       this.error(`error: unknown option '${flag}'\n(${advice})`);
     });
     return super.parseOptions(ours);

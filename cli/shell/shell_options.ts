@@ -1,3 +1,4 @@
+import type { Option } from "@commander-js/extra-typings";
 import type { ClientOptions, Credentials } from "../../mod.ts";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { parseProperties } from "../../src/quorum/properties.ts";
@@ -35,28 +36,12 @@ export interface ShellOptions {
 }
 
 /** Apache's long flags with one dash, which commander would read as a cluster of single letters. */
-const apacheFlags: Readonly<Record<string, { readonly ours: string; readonly value: boolean }>> = {
-  "-server": { ours: "--server", value: true },
-  "-timeout": { ours: "--timeout", value: true },
-  "-client-configuration": { ours: "--client-configuration", value: true },
-  "-waitforconnection": { ours: "--wait-for-connection", value: false },
+const apacheFlags: Readonly<Record<string, string>> = {
+  "-server": "--server",
+  "-timeout": "--timeout",
+  "-client-configuration": "--client-configuration",
+  "-waitforconnection": "--wait-for-connection",
 };
-
-const valueFlags: ReadonlySet<string> = new Set([
-  "-s",
-  "--server",
-  "--timeout",
-  "--client-configuration",
-  "--auth",
-  "--auth-file",
-  "--jaas",
-  "--ca",
-  "--cert",
-  "--key",
-  "-f",
-  "--file",
-  "--var",
-]);
 
 /** Flags that make `zkCli.sh` behave like `zoon shell`. */
 const scriptFlags = /^(?:-f|--(?:file|var|check|strict|json|pipeline))(?:=|$)/;
@@ -67,16 +52,15 @@ const shortFlags = /^-(?:[rk]+|[sfh]|[sf].*[^A-Za-z].*)$/;
 /**
  * Drops the unknown flags before the command, as Apache's shell does. Scripts rely on that for `-cmd`. Next
  * to one of our flags for scripts they stay, and are refused: a misspelt `--check` must not run the script.
- *
- * @param longFlags The long names of our flags.
  */
-export function dropUnknownFlags(args: readonly string[], longFlags: readonly string[]): readonly string[] {
+export function dropUnknownFlags(args: readonly string[], options: readonly Option[]): readonly string[] {
+  const longFlags = ["--help", ...options.map(({ long }) => long)];
   const kept: string[] = [];
   let at = 0;
   for (; args[at]?.startsWith("-") && args[at] !== "--"; at++) {
     const arg = args[at];
     if (scriptFlags.test(arg)) return args;
-    if (apacheFlags[arg]?.value === true || valueFlags.has(arg)) kept.push(...args.slice(at++, at + 1));
+    if (takesValue(arg, options)) kept.push(...args.slice(at++, at + 1));
     else if (arg in apacheFlags || shortFlags.test(arg) || longFlags.includes(arg.split("=")[0])) {
       kept.push(arg);
     }
@@ -94,6 +78,7 @@ export function dropUnknownFlags(args: readonly string[], longFlags: readonly st
  */
 export function fromApacheFlags(
   args: readonly string[],
+  options: readonly Option[],
   onUnknown: (flag: string, advice: string) => void = () => {},
 ): string[] {
   const out: string[] = [];
@@ -106,10 +91,16 @@ export function fromApacheFlags(
       const near = findClosestWord(arg, Object.keys(apacheFlags));
       if (near !== null) onUnknown(arg, `Did you mean ${near}?`);
     }
-    out.push(apache?.ours ?? arg);
-    if ((apache?.value === true || valueFlags.has(arg)) && at + 1 < args.length) out.push(args[++at]);
+    out.push(apache ?? arg);
+    if (takesValue(arg, options) && at + 1 < args.length) out.push(args[++at]);
   }
   return out;
+}
+
+/** True if the word after this flag, ours or zkCli's, is its value. */
+function takesValue(flag: string, options: readonly Option[]): boolean {
+  const ours = apacheFlags[flag] ?? flag;
+  return options.some(({ short, long, required }) => required && (ours === short || ours === long));
 }
 
 /** Moves a `--server` flag in front of the command, unless it comes after `--`. */

@@ -6,6 +6,7 @@ import { isWrongUsage } from "../../../../cli/lib/kit/errors.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "../../../../cli/shell/prompt/history_file.ts";
 import { decodeLines } from "../../../../cli/lib/kit/text/lines.ts";
 import { runProcessSync } from "../../../kit/process.ts";
+import { defineShellCommand } from "../../../../cli/shell/command.ts";
 import { Output } from "../../../../cli/shell/output.ts";
 import { checkPath } from "../../../../cli/lib/kit/path_check.ts";
 import { Progress } from "../../../../cli/lib/kit/text/progress.ts";
@@ -244,21 +245,36 @@ describe("Progress", () => {
   });
 });
 
+const { options } = defineShellCommand();
+
 describe("fromApacheFlags()", () => {
   test("turns zkCli's flags into ours up to the command", () => {
     expect(
-      fromApacheFlags(["-server", "h:1", "-timeout", "9", "-r", "-waitforconnection", "get", "-s", "/a"]),
+      fromApacheFlags(
+        ["-server", "h:1", "-timeout", "9", "-r", "-waitforconnection", "get", "-s", "/a"],
+        options,
+      ),
     )
       .toEqual(["--server", "h:1", "--timeout", "9", "-r", "--wait-for-connection", "get", "-s", "/a"]);
   });
 
   test("leaves the command's own words alone, and values that look like flags", () => {
-    expect(fromApacheFlags(["get", "-server", "/a"])).toEqual(["get", "-server", "/a"]);
-    expect(fromApacheFlags(["-s", "-server", "ls"])).toEqual(["-s", "-server", "ls"]);
-    expect(fromApacheFlags(["--", "-server"])).toEqual(["--", "-server"]);
-    expect(fromApacheFlags(["get", "/a", "--server", "h:1"])).toEqual(["--server", "h:1", "get", "/a"]);
-    expect(fromApacheFlags(["set", "/a", "--", "--server=h"])).toEqual(["set", "/a", "--", "--server=h"]);
-    expect(fromApacheFlags(["-server"])).toEqual(["--server"]);
+    expect(fromApacheFlags(["get", "-server", "/a"], options)).toEqual(["get", "-server", "/a"]);
+    expect(fromApacheFlags(["-s", "-server", "ls"], options)).toEqual(["-s", "-server", "ls"]);
+    expect(fromApacheFlags(["--", "-server"], options)).toEqual(["--", "-server"]);
+    expect(fromApacheFlags(["get", "/a", "--server", "h:1"], options)).toEqual([
+      "--server",
+      "h:1",
+      "get",
+      "/a",
+    ]);
+    expect(fromApacheFlags(["set", "/a", "--", "--server=h"], options)).toEqual([
+      "set",
+      "/a",
+      "--",
+      "--server=h",
+    ]);
+    expect(fromApacheFlags(["-server"], options)).toEqual(["--server"]);
   });
 });
 
@@ -269,7 +285,7 @@ test.each([
   ["--chekc -f a.zk", "--chekc -f a.zk"],
   ["-cmd -server", "-server"],
 ])("zkCli.sh %s is read as %s", (given, kept) => {
-  expect(dropUnknownFlags(given.split(" "), ["--tls", "--timeout"]).join(" ")).toBe(kept);
+  expect(dropUnknownFlags(given.split(" "), options).join(" ")).toBe(kept);
 });
 
 test("findClientConfigProblem() names protection that is asked for, however the line is written", () => {
