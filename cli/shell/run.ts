@@ -5,7 +5,7 @@ import { isStdinName, readWholeInput, streamStdin } from "../../src/io/disk/read
 import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { decodeLines } from "../lib/kit/text/lines.ts";
 import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";
-import { type BatchHost, createBatchHost, runBatch } from "./batch.ts";
+import { createBatchHost, runBatch } from "./batch.ts";
 import { commandTable } from "./command_table.ts";
 import { findCommand } from "./find_command.ts";
 import { streamHistoryBytesMax } from "./line_history.ts";
@@ -19,7 +19,7 @@ import type { Statement } from "./script/statement.ts";
 import { findNamesWithFields } from "./script/variables.ts";
 import type { ShellOptions } from "./shell_options.ts";
 import { ShellSession } from "./shell_session.ts";
-import { ShellState } from "./shell_state.ts";
+import { type ShellHost, ShellState } from "./shell_state.ts";
 
 /**
  * Runs one command, a script, or a prompt.
@@ -77,7 +77,7 @@ async function runOneCommand(options: ShellOptions, words: readonly string[]): P
   const failureCode = command?.isQuestion === true ? ExitCode.unknown : ExitCode.failed;
   return await withShell(
     options,
-    createBatchHost("words", options.json),
+    "words",
     failureCode,
     (shell) => new Interpreter(shell, options).runWords(words),
   );
@@ -92,49 +92,45 @@ function runScripts(
     namesWithFields?: Set<string>;
   },
 ): Promise<number> {
-  return withShell(
-    options,
-    createBatchHost(chooseScriptSource(options), options.json),
-    ExitCode.failed,
-    async (shell) => {
-      shell.history.bytesMax = historyBytesMax;
-      if (options.isPipeline) shell.parentsAhead = new ParentsAhead();
-      let script: Script;
-      const onWarning = (message: string, line: number | null) => {
-        const text = formatFinding(script.name, { line, message, isMistake: false });
-        // The check of the script may have printed this warning already.
-        if (!printedWarnings.has(text)) shell.warn(text);
-      };
-      let mustExplainTimeout = options.hasTimeoutFlag;
-      // This warning does not fail --strict: a script may need both a session timeout and an unlimited
-      // `wait`.
-      const onRun = ({ command, call }: Statement, { number }: Line) => {
-        if (!mustExplainTimeout || command.name !== "wait" || call.flags.timeout !== undefined) return;
-        mustExplainTimeout = false;
-        onWarning(notWaitsTimeout, number);
-      };
-      const interpreter = new Interpreter(shell, { ...options, namesWithFields, onWarning, onRun });
-      let result = 0;
-      for (script of scripts) {
-        interpreter.beginScript();
-        const run = options.keepGoing ? runAll : runUntilFailure;
-        const exitCode = await run(interpreter, script.lines, scripts.length > 1 ? script.name : undefined);
-        if (result === 0 || exitCode === ExitCode.unknown) result = exitCode;
-        if (exitCode !== 0 && (!options.keepGoing || interpreter.hasGivenUp)) return result;
-      }
-      interpreter.warnOfUnused();
-      return result;
-    },
-  );
+  return withShell(options, chooseScriptSource(options), ExitCode.failed, async (shell) => {
+    shell.history.bytesMax = historyBytesMax;
+    if (options.isPipeline) shell.parentsAhead = new ParentsAhead();
+    let script: Script;
+    const onWarning = (message: string, line: number | null) => {
+      const text = formatFinding(script.name, { line, message, isMistake: false });
+      // The check of the script may have printed this warning already.
+      if (!printedWarnings.has(text)) shell.warn(text);
+    };
+    let mustExplainTimeout = options.hasTimeoutFlag;
+    // This warning does not fail --strict: a script may need both a session timeout and an unlimited
+    // `wait`.
+    const onRun = ({ command, call }: Statement, { number }: Line) => {
+      if (!mustExplainTimeout || command.name !== "wait" || call.flags.timeout !== undefined) return;
+      mustExplainTimeout = false;
+      onWarning(notWaitsTimeout, number);
+    };
+    const interpreter = new Interpreter(shell, { ...options, namesWithFields, onWarning, onRun });
+    let result = 0;
+    for (script of scripts) {
+      interpreter.beginScript();
+      const run = options.keepGoing ? runAll : runUntilFailure;
+      const exitCode = await run(interpreter, script.lines, scripts.length > 1 ? script.name : undefined);
+      if (result === 0 || exitCode === ExitCode.unknown) result = exitCode;
+      if (exitCode !== 0 && (!options.keepGoing || interpreter.hasGivenUp)) return result;
+    }
+    interpreter.warnOfUnused();
+    return result;
+  });
 }
 
 /** @param failureCode The exit code if `--wait-for-connection` finds no server. */
 function withShell(
   options: ShellOptions,
-  host: BatchHost,
+  source: ShellHost["source"],
   failureCode: number,
   run: (shell: ShellState) => Promise<number>,
 ): Promise<number> {
+  const host = createBatchHost(source, options.json);
   const session = new ShellSession(options, { interactive: false, onNotice: (text) => shell.warn(text) });
   const shell = new ShellState(commandTable, session, host);
   return runBatch(shell, host, async () => {

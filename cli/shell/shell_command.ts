@@ -254,7 +254,7 @@ export type StepSpec<F extends FlagTable> =
   }
   & ({
     /** Adds one operation. */
-    add(call: Call<F>, multi: Transaction, shell: Shell): void;
+    add(call: Call<F>, multi: Transaction): void;
     answer(call: Call<F>, result: TransactionResult, shell: Shell): Answer;
   } | {
     /**
@@ -310,7 +310,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    */
   check?(call: Call<F>, typed: readonly Word[], words: readonly Word[]): void;
   /** @returns Warnings about words that may not be read as the user intended. */
-  findWarnings?(call: Call<F>, words: readonly Word[]): string[];
+  findWarnings?(call: Call<F>): string[];
   /**
    * What the check of a script does in place of `run`. "runs" is `run` itself, for a command that needs no
    * server. Absent: nothing.
@@ -333,8 +333,8 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   run?(call: Call<F>, shell: Shell): Promise<Answer | null> | Answer | null;
 }
 
-/** Most commands need a session. A command without flags or operands can omit those fields. */
-const defaults = { flags: {}, operands: [], needsSession: true };
+/** Most commands need a session. A command without flags or operands can omit those fields and `usage`. */
+const defaults = { usage: "", flags: {}, operands: [], needsSession: true };
 
 /**
  * Defines a command. The types of the call's flags follow from the definition.

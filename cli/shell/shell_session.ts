@@ -89,11 +89,6 @@ export class ShellSession {
     return this.#loginFailure;
   }
 
-  /** True if a session was opened. */
-  get started(): boolean {
-    return this.#client !== null || this.#closed;
-  }
-
   /** The client if it is connected now, else null. */
   get ready(): ZooKeeper | null {
     const state = this.#client?.state;

@@ -10,7 +10,7 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
 import { isStreamName } from "../operands.ts";
 import { withFileData } from "../parse_call.ts";
-import type { Answer, Call, DryRun, Kept, RunnerSession, ShellCommand } from "../shell_command.ts";
+import type { Answer, Call, DryRun, RunnerSession, ShellCommand } from "../shell_command.ts";
 import { type ShellHost, ShellState } from "../shell_state.ts";
 import type { Step } from "./transaction.ts";
 
@@ -119,21 +119,14 @@ export class DryRunShell extends ShellState implements DryRun {
     this.warnings.push(`${problem}. The script fails here unless that changes while it runs`);
   }
 
-  #makePlaceholderAnswer(command: ShellCommand, call: Call): Answer {
-    return { text: null, value: this.#makePlaceholder(command, call) };
-  }
-
   /** Each result gets a unique placeholder, so that no two compare as equal. */
-  #makePlaceholder({ keeps }: ShellCommand, call: Call): Kept {
+  #makePlaceholderAnswer({ keeps }: ShellCommand, call: Call): Answer {
     const unknown = `<value ${++this.#placeholders}>`;
-    if (keeps !== "path") {
-      return { data: unknown, stat: keeps === "data" ? null : undefined, isPending: true };
-    }
-    return {
-      data: `${call.text(0)}${call.flags.sequential === true ? unknown : ""}`,
-      stat: null,
-      isPending: true,
-    };
+    const data = keeps === "path"
+      ? `${call.text(0)}${call.flags.sequential === true ? unknown : ""}`
+      : unknown;
+    const hasStat = keeps === "path" || keeps === "data";
+    return { text: null, value: { data, stat: hasStat ? null : undefined, isPending: true } };
   }
 }
 

@@ -37,23 +37,18 @@ export class Interpreter implements LineRunner {
   /** True if a script has stopped for lack of a server. Later scripts do not run. */
   hasGivenUp = false;
   readonly #variables: Variables;
-  readonly #namesWithFields: InterpreterOptions["namesWithFields"];
+  readonly #options: InterpreterOptions;
   readonly #isStrict: boolean;
-  readonly #keepsGoing: boolean;
   readonly #onWarning: NonNullable<InterpreterOptions["onWarning"]>;
-  readonly #onRun: InterpreterOptions["onRun"];
   #transaction: OpenTransaction | null = null;
   #hasToldOfOutput = false;
 
   constructor(shell: ShellState, options: InterpreterOptions = {}) {
-    const { variables, namesWithFields, isStrict = false, onWarning, onRun } = options;
     this.shell = shell;
-    this.#variables = new Variables(variables);
-    this.#namesWithFields = namesWithFields;
-    this.#isStrict = isStrict;
-    this.#keepsGoing = options.keepGoing === true;
-    this.#onWarning = onWarning ?? ((message) => shell.warn(message));
-    this.#onRun = onRun;
+    this.#options = options;
+    this.#variables = new Variables(options.variables);
+    this.#isStrict = options.isStrict === true;
+    this.#onWarning = options.onWarning ?? ((message) => shell.warn(message));
   }
 
   /** The `begin` of the open transaction; null if there is none. */
@@ -94,7 +89,7 @@ export class Interpreter implements LineRunner {
     try {
       if ("error" in statement) throw statement.error;
       this.#warn(statement, line);
-      this.#onRun?.(statement, line);
+      this.#options.onRun?.(statement, line);
       this.shell.checkEphemerals();
       outcome = await this.#run(statement, line);
     } catch (error) {
@@ -176,7 +171,7 @@ export class Interpreter implements LineRunner {
       isPrompt,
       isInTransaction: this.isInTransaction,
       names: this.#variables,
-      namesWithFields: this.#namesWithFields,
+      namesWithFields: this.#options.namesWithFields,
     };
   }
 
@@ -273,7 +268,7 @@ export class Interpreter implements LineRunner {
     if (statement.name !== null) this.#variables.set(statement.name, makeFailedEntry(line));
     if (statement.command !== null) shell.onFailure(statement.command, described);
     // With --keep-going, the lines after an invalid begin must not run outside a transaction.
-    if (statement.command?.name === "begin" && (shell.isScript || this.#keepsGoing)) {
+    if (statement.command?.name === "begin" && (shell.isScript || this.#options.keepGoing)) {
       this.#transaction ??= new OpenTransaction(line);
     }
     this.#transaction?.markFailed(line);

@@ -64,7 +64,7 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   for (const { spec, call, line } of steps) {
     const start = multi.size;
     if ("add" in spec) {
-      spec.add(call, multi, shell);
+      spec.add(call, multi);
       added.push({ end: multi.size, finish: (results) => spec.answer(call, results[start], shell) });
     } else {
       const finish = await spec.join(call, multi, shell).catch(async (error: unknown) => {

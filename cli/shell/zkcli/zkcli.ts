@@ -19,7 +19,6 @@ import { formatWatchEvent } from "../watch_text.ts";
 import { parseApacheCall, parseAsZoonCall, parseJavaInt, Uncaught } from "./apache_call.ts";
 import { type ApacheCommand, apacheCommands, formatApacheUsage } from "./apache_commands.ts";
 import { splitAsApache } from "./apache_syntax.ts";
-import { Word } from "../words.ts";
 
 const notFound = 127;
 
@@ -103,8 +102,7 @@ export class ZkCli implements LineRunner {
     const call = syntax === undefined || command.name === "reconfig"
       ? parseAsZoonCall(command, words)
       : parseApacheCall(command, syntax, words, shell);
-    const warnings = command.findWarnings?.(call, words.map((word) => new Word(word))) ?? [];
-    for (const warning of warnings) {
+    for (const warning of command.findWarnings?.(call) ?? []) {
       printedWarnings.add(warning);
       shell.warn(warning);
     }
