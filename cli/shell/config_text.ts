@@ -33,12 +33,8 @@ export function formatClientConfig(config: string): string {
  */
 export function extractMemberLines(text: string): string {
   const lines = [...parseKeyValueLines(text)].filter(({ key }) => isMemberKey(key));
-  return formatMembershipLines(
-    parseMembershipText(lines.map(({ key, value }) => `${key}=${value}`).join("\n")),
-  )
-    .join(
-      "\n",
-    );
+  const membership = parseMembershipText(lines.map(({ key, value }) => `${key}=${value}`).join("\n"));
+  return formatMembershipLines(membership).join("\n");
 }
 
 /**

@@ -63,10 +63,6 @@ export function decodeBase64(text: string): Uint8Array {
   return bytes;
 }
 
-export function hasSameBytes(one: Uint8Array | null, other: Uint8Array | null): boolean {
-  return Buffer.compare(one ?? new Uint8Array(), other ?? new Uint8Array()) === 0;
-}
-
 /** Data for `--json`: text if it is UTF-8, else base64; `encoding` tells which. Null stays null. */
 export function encodeDataForJson(data: Uint8Array | null): { data: Json; encoding: Json } {
   if (data === null) return { data: null, encoding: null };

@@ -6,7 +6,7 @@ import { defineVersionFlag } from "../operands.ts";
 import { formatStat, statToJson } from "../stat_text.ts";
 import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
-import { aclOperand, describeAclFaults, findAclWarnings } from "./acl_operand.ts";
+import { aclOperand, describeAclFaults, findAclWarnings, invalidAclError } from "./acl_operand.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's GetAclCommand */
@@ -21,9 +21,8 @@ export const getAclCommand = defineCommand({
   operands: [{ name: "path", kind: "path", here: true }],
   examples: ["getAcl /a"],
   sendsAtOnce: () => true,
-  async run(call, shell) {
+  async run(call, { client }) {
     const path = call.text(0);
-    const { client } = shell;
     const { acl, stat } = await client.getAcl(path);
     const text = formatAcl(acl);
     return {
@@ -54,12 +53,7 @@ export const setAclCommand = defineCommand({
   overrides: { recursive: ["stat"] },
   check(call) {
     if (parseAcl(call.text(1)).acl.length > 0) return;
-    const path = call.text(0);
-    throw failure(describeAclFaults(call.operands[1]), {
-      code: "INVALIDACL",
-      path,
-      sentence: `Acl is not valid : ${path}`,
-    });
+    throw invalidAclError(call.text(0), describeAclFaults(call.operands[1]));
   },
   findWarnings: (call) => findAclWarnings(call.operands[1]),
   sendsAtOnce: ({ flags }, isPipeline) => !flags.recursive && (isPipeline || flags.version === undefined),

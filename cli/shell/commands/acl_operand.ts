@@ -1,4 +1,4 @@
-import { wrongUsage } from "../../lib/kit/errors.ts";
+import { type CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import {
   describeLockout,
@@ -12,6 +12,11 @@ import type { Word } from "../words.ts";
 /** @returns What is wrong with an ACL. Details are omitted if the ACL may have a password. */
 export function describeAclFaults(word: Word): string {
   return word.isSecret ? `Not a valid ACL: ${word.quoted}` : parseAcl(word.text).complaints.join("\n");
+}
+
+/** @returns The error for an ACL without a valid entry. */
+export function invalidAclError(path: string, problem: string): CliError {
+  return failure(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
 }
 
 /**

@@ -2,7 +2,7 @@
 import type { ZooKeeper } from "../../../mod.ts";
 import { describeData } from "../../lib/kit/text/data_excerpt.ts";
 import { isProtected } from "../../lib/subtrees/acls.ts";
-import { hasSameBytes } from "../operands.ts";
+import { isSameData } from "../../lib/subtrees/subtree.ts";
 
 export interface ExpectedData {
   readonly data: Uint8Array | null;
@@ -31,5 +31,5 @@ export async function compareData(
   const show = (data: Uint8Array | null, isShown: boolean) =>
     isShown || !data?.length ? `"${describeData(data, true)}"` : describeData(data, false);
   const difference = `has ${show(found, isOpen)}, not ${show(expected.data, isOpen && expected.isTyped)}`;
-  return { found, isOpen, difference: hasSameBytes(found, expected.data) ? null : difference };
+  return { found, isOpen, difference: isSameData(found, expected.data, true) ? null : difference };
 }

@@ -13,7 +13,7 @@ import { findPlaintextMembers, formatPlaintextPortWarning } from "../../../src/q
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { getClientTls } from "../../lib/connect/client_tls.ts";
 import { explainBadReconfig, extractMemberLines, formatClientConfig } from "../config_text.ts";
-import { defineCommand, type Shell } from "../shell_command.ts";
+import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
 import { showText } from "../../lib/kit/text/show.ts";
@@ -45,6 +45,17 @@ export const configCommand = defineCommand({
   },
 });
 
+const reconfigFlags = {
+  stat: { short: "s", about: "Print the Stat too" },
+  version: { short: "v", value: "version", about: "Only if the config has this version, in hexadecimal" },
+  file: { value: "path", about: "Local file with the complete new member list" },
+  members: { value: "members", about: "The complete new member list", repeats: true },
+  add: { value: "members", about: "Members to add or change", repeats: true },
+  remove: { value: "ids", about: "Members to remove", repeats: true },
+} as const satisfies FlagTable;
+
+type ReconfigFlags = FlagValues<typeof reconfigFlags>;
+
 /** @see Apache's ReconfigCommand */
 export const reconfigCommand = defineCommand({
   name: "reconfig",
@@ -52,14 +63,7 @@ export const reconfigCommand = defineCommand({
   usage: "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;port3[,...]*]] | " +
     "[-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]",
   about: "Change the members of the ensemble",
-  flags: {
-    stat: { short: "s", about: "Print the Stat too" },
-    version: { short: "v", value: "version", about: "Only if the config has this version, in hexadecimal" },
-    file: { value: "path", about: "Local file with the complete new member list" },
-    members: { value: "members", about: "The complete new member list", repeats: true },
-    add: { value: "members", about: "Members to add or change", repeats: true },
-    remove: { value: "ids", about: "Members to remove", repeats: true },
-  },
+  flags: reconfigFlags,
   details: "Needs the super user, or a server that skips ACLs.",
   examples: ["reconfig -remove 3", 'reconfig -add "server.4=zk4:2888:3888;2181"'],
   check: ({ flags }) => checkReconfig(flags),
@@ -69,9 +73,12 @@ export const reconfigCommand = defineCommand({
   async run(call, shell) {
     const request = await readReconfig(call.flags, shell);
     const { client } = shell;
-    const { data, stat } = await client.reconfig(request).catch((error) =>
-      throwReconfigError(error, request, client)
-    );
+    const { data, stat } = await client.reconfig(request).catch(async (error: unknown) => {
+      if (!(error instanceof ZkError)) throw error;
+      const problem = await findReconfigProblem(error, request, client);
+      if (problem === undefined) throw error;
+      throw failure(`${formatZkError(error)}${problem}`, { code: errorName(error.code), cause: error });
+    });
     const config = new TextDecoder().decode(data ?? new Uint8Array());
     if (getClientTls() !== undefined) {
       for (const member of findPlaintextMembers(parseMembershipText(config))) {
@@ -86,21 +93,7 @@ export const reconfigCommand = defineCommand({
   },
 });
 
-/** Throws a CliError that explains a failed reconfig, or the server's error if the cause is unknown. */
-async function throwReconfigError(
-  error: unknown,
-  request: ReconfigRequest,
-  client: ZooKeeper,
-): Promise<never> {
-  if (!(error instanceof ZkError)) throw error;
-  const problem = await findReconfigProblem(error, request, client);
-  if (problem === undefined) throw error;
-  throw failure(`${formatZkError(error)}${problem}`, {
-    code: errorName(error.code),
-    cause: error,
-  });
-}
-
+/** @returns Why a reconfig has failed; undefined if the cause is unknown. */
 async function findReconfigProblem(
   error: ZkError,
   request: ReconfigRequest,
@@ -115,14 +108,6 @@ async function findReconfigProblem(
   if (error instanceof BadArgumentsError) return explainBadReconfig(request, config);
   const version = /^version=(.*)$/m.exec(config)?.[1];
   return version === undefined ? undefined : `the configuration is now at version ${version}`;
-}
-
-interface ReconfigFlags {
-  readonly version: string | undefined;
-  readonly file: string | undefined;
-  readonly members: string | undefined;
-  readonly add: string | undefined;
-  readonly remove: string | undefined;
 }
 
 /** @throws {CliError} If the flags are invalid. The message is Apache's. */

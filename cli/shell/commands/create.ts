@@ -17,7 +17,7 @@ import { suggestQuoting } from "../parse_call.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { statToJson } from "../stat_text.ts";
 import type { Word } from "../words.ts";
-import { aclOperand, describeAclFaults, findAclWarnings } from "./acl_operand.ts";
+import { aclOperand, describeAclFaults, findAclWarnings, invalidAclError } from "./acl_operand.ts";
 
 const flags = {
   sequential: { short: "s", about: "Append a sequence number" },
@@ -78,7 +78,7 @@ export const createCommand = defineCommand({
     if (sequential && call.flags["if-missing"]) {
       throw wrongUsage("--if-missing cannot be combined with -s, which always makes a new name");
     }
-    if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw invalidAclError(call);
+    if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw explainInvalidAcl(call);
   },
   findWarnings: (call) => findAclWarnings(call.operands[2]),
   sendsAtOnce: ({ flags }, isPipeline) => isPipeline || !flags.parents,
@@ -139,10 +139,9 @@ function readCreateOptions(call: CreateCall): CreateOptions {
 }
 
 /** The ACL has no valid entry. In most cases data with blanks was typed without quotes. */
-function invalidAclError(call: CreateCall): CliError {
-  const [path, acl] = [call.text(0), call.operands[2]];
-  const refuse = (problem: string) =>
-    failure(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
+function explainInvalidAcl(call: CreateCall): CliError {
+  const acl = call.operands[2];
+  const refuse = (problem: string) => invalidAclError(call.text(0), problem);
   if (acl.text.includes(":") || call.flags.file !== undefined) return refuse(describeAclFaults(acl));
   const makeError = (advice: string) => refuse(`${acl.quoted} is read as an ACL${advice}`);
   return suggestQuoting("create", call.operands, call.operands.slice(1), makeError);

@@ -13,9 +13,8 @@ export const existsCommand = defineCommand({
   isQuestion: true,
   keeps: "path",
   sendsAtOnce: () => true,
-  async run(call, shell): Promise<Answer> {
+  async run(call, { client }): Promise<Answer> {
     const path = call.text(0);
-    const { client } = shell;
     const stat = await client.exists(path);
     return stat === null
       ? { text: null, json: () => ({ path, exists: false }), incomplete: `${path} does not exist` }

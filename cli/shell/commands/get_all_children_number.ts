@@ -10,9 +10,8 @@ export const getAllChildrenNumberCommand = defineCommand({
   examples: ["getAllChildrenNumber /"],
   keeps: "text",
   sendsAtOnce: () => true,
-  async run(call, shell) {
+  async run(call, { client }) {
     const path = call.text(0);
-    const { client } = shell;
     const count = await client.getAllChildrenNumber(path);
     return { text: String(count), json: () => ({ path, count }), value: { data: String(count) } };
   },

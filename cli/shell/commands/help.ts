@@ -41,7 +41,6 @@ export const quitCommand = defineCommand({
   name: "quit",
   aliases: ["exit"],
   family: "shell",
-  usage: "",
   about: "Leave the shell",
   examples: ["quit"],
   needsSession: false,

@@ -9,7 +9,6 @@ const shownLines = 11;
 export const historyCommand = defineCommand({
   name: "history",
   family: "shell",
-  usage: "",
   about: "Print the last lines typed, with their numbers",
   examples: ["history"],
   needsSession: false,

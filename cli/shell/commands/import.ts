@@ -330,11 +330,8 @@ async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise
   const plan = await makePlan(call, source, shell, { isShown: true }).catch(fail);
   const refused = await findRefusal(plan, shell).catch(fail);
   if (refused === undefined) warnIfNotAtomic(plan, shell);
-  const [{ exposesData: isExposing, showDiff, showSteps }, { formatPlanId, identifyPlan }] = await Promise
-    .all([
-      loadPlanText(),
-      loadPlanId(),
-    ]);
+  const { exposesData, showDiff, showSteps } = await loadPlanText();
+  const { formatPlanId, identifyPlan } = await loadPlanId();
   const id = identifyPlan(plan);
   const options = { showsData, exposed: plan.exposed, paint: shell.screen?.paint };
   const drift = plan.changes.filter(isDrift);
@@ -356,7 +353,7 @@ async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise
         action: change.action,
         path: change.path,
         ...(change.action === "setData" ? { diff: showDiff(change, options).join("\n") } : {}),
-        ...(isExposing(change, plan.exposed) ? { readableByAll: true } : {}),
+        ...(exposesData(change, plan.exposed) ? { readableByAll: true } : {}),
       })),
       ...(refused === undefined ? {} : { refused }),
     }),

@@ -41,7 +41,6 @@ function goTo(path: string, shell: Shell): void {
 export const pwdCommand = defineCommand({
   name: "pwd",
   family: "shell",
-  usage: "",
   about: "Print the current znode",
   examples: ["pwd"],
   needsSession: false,
@@ -57,7 +56,6 @@ export const pwdCommand = defineCommand({
 export const clearCommand = defineCommand({
   name: "clear",
   family: "shell",
-  usage: "",
   about: "Clear the screen",
   examples: ["clear"],
   needsSession: false,

@@ -119,11 +119,10 @@ export const delQuotaCommand = defineCommand({
       throw wrongUsage("only one of -n, -b, -N and -B can be given");
     }
   },
-  async run(call, shell) {
+  async run(call, { client }) {
     const path = call.text(0);
     checkPath(quotaLimitsPath(path));
     const chosen = Object.entries(keys).filter(([flag]) => call.flags[flag as keyof typeof keys]);
-    const { client } = shell;
     if (await client.exists(quotaLimitsPath(path)) === null) {
       return { text: `Quota does not exist for ${path}`, json: () => ({ path, existed: false }) };
     }
@@ -164,11 +163,8 @@ async function writeLimit(
   const there = await client.exists(quotaLimitsPath(path)) !== null;
   const limits = there ? await readRecord(client, quotaLimitsPath(path)) : createUnlimitedQuota();
   limits[limit.key] = limit.value;
-  if (there) {
-    await client.setData(quotaLimitsPath(path), limits.toString());
-    return { limits, stats: await readRecord(client, quotaStatsPath(path)) };
-  }
-  await createQuota(client, path, limits);
+  if (there) await client.setData(quotaLimitsPath(path), limits.toString());
+  else await createQuota(client, path, limits);
   return { limits, stats: await readRecord(client, quotaStatsPath(path)) };
 }
 

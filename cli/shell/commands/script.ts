@@ -9,7 +9,6 @@ import { compareData } from "./compare_data.ts";
 export const beginCommand = defineCommand({
   name: "begin",
   family: "scripts",
-  usage: "",
   about: "Begin a transaction",
   details:
     "The create, set, delete, check and import lines up to commit are sent as one multi: all succeed, or none. " +
@@ -20,7 +19,6 @@ export const beginCommand = defineCommand({
 export const commitCommand = defineCommand({
   name: "commit",
   family: "scripts",
-  usage: "",
   about: "Commit the open transaction atomically",
   details: "The commit prints each line's result and sets its variable. An error names the line that failed.",
   examples: ["commit"],
@@ -31,7 +29,6 @@ export const rollbackCommand = defineCommand({
   name: "rollback",
   aliases: ["abort"],
   family: "scripts",
-  usage: "",
   about: "Discard the open transaction",
   examples: ["rollback"],
   inTransaction: "runs",

@@ -35,11 +35,9 @@ export const addAuthCommand = defineCommand({
 export const whoAmICommand = defineCommand({
   name: "whoami",
   family: "acl",
-  usage: "",
   about: "Print the identities this session is authenticated as",
   examples: ["whoami"],
-  async run(_call, shell) {
-    const { client } = shell;
+  async run(_call, { client }) {
     const ids = await client.whoAmI();
     return {
       text: ["Auth scheme: User", ...ids.map(({ scheme, user }) => `${scheme}: ${user}`)].join("\n"),
@@ -77,7 +75,6 @@ async function connect(call: Call, shell: Shell): Promise<void> {
 export const closeCommand = defineCommand({
   name: "close",
   family: "shell",
-  usage: "",
   about: "End the session; connect opens another",
   examples: ["close"],
   needsSession: false,
@@ -97,8 +94,7 @@ export const getEphemeralsCommand = defineCommand({
   about: "List this session's ephemeral znodes, or those below a prefix",
   operands: [{ name: "prefix", kind: "text", optional: true }],
   examples: ["getEphemerals", "getEphemerals /locks"],
-  async run(call, shell) {
-    const { client } = shell;
+  async run(call, { client }) {
     const paths = await client.getEphemerals(call.operands.length === 0 ? undefined : call.text(0));
     return { text: `[${paths.join(", ")}]`, json: () => ({ ephemerals: paths }) };
   },

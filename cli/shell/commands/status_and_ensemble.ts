@@ -9,13 +9,12 @@ import {
   serverActions,
   undoneStates,
 } from "../../lib/local_ensemble/server_actions.ts";
-import { defineCommand } from "../shell_command.ts";
+import { defineCommand, type FlagTable } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 
 export const statusCommand = defineCommand({
   name: "status",
   family: "ensemble",
-  usage: "",
   about: "Show the leader and each server's load",
   flags: {
     server: { short: "s", value: "hosts", about: "Servers to query (default: this shell's servers)" },
@@ -36,15 +35,17 @@ export const statusCommand = defineCommand({
 
 const actions = [...serverActionNames, "status", "down"];
 
+export const ensembleFlags = {
+  delay: { value: "time", read: makeDurationParser(fsyncDelayMs.max), about: `For slow: ${delayHelp}` },
+  "data-dir": { value: "dir", about: `The ${runningDataDirHelp}` },
+} as const satisfies FlagTable;
+
 export const ensembleCommand = defineCommand({
   name: "ensemble",
   family: "ensemble",
   usage: `${actions.join("|")} [id…]`,
   about: "Cause or undo a fault in the local ensemble",
-  flags: {
-    delay: { value: "time", read: makeDurationParser(fsyncDelayMs.max), about: `For slow: ${delayHelp}` },
-    "data-dir": { value: "dir", about: `The ${runningDataDirHelp}` },
-  },
+  flags: ensembleFlags,
   operands: [
     { name: "action", kind: actions },
     { name: "id", kind: ["leader"], optional: true, repeats: true },
@@ -80,14 +81,9 @@ export const ensembleCommand = defineCommand({
       throw wrongUsage("--delay applies only to ensemble slow");
     }
   },
-  async run({ operands, flags, json }, shell) {
-    const [action, ...ids] = operands.map(({ text }) => text);
+  async run(call, shell) {
     const { runEnsembleAction } = await import("./status_and_ensemble_run.ts");
-    return await runEnsembleAction(
-      { action, ids, delayMs: flags.delay, dataDir: flags["data-dir"] },
-      json,
-      shell,
-    );
+    return await runEnsembleAction(call, shell);
   },
 });
 

@@ -12,7 +12,8 @@ import type { ServerAction } from "../../lib/local_ensemble/server_actions.ts";
 import { hasSettled } from "../../lib/local_ensemble/server_view.ts";
 import type { ServersAnswer } from "../../lib/kit/servers_answer.ts";
 import { askStatus } from "../../lib/status/status_answer.ts";
-import type { Answer, Shell } from "../shell_command.ts";
+import type { Answer, Call, Shell } from "../shell_command.ts";
+import type { ensembleFlags } from "./status_and_ensemble.ts";
 
 /** After a fault, the longest time that the next line waits for the election to end, in ms. */
 const settleMaxMs = 15_000;
@@ -29,20 +30,16 @@ export async function runStatus(
   return await print({ ...answer, isGood: answer.isGood || answer.areAllLearners }, isJson, shell);
 }
 
-interface Order {
-  readonly action: string;
-  readonly ids: readonly string[];
-  readonly delayMs: number | undefined;
-  readonly dataDir: string | undefined;
-}
-
-export async function runEnsembleAction(order: Order, isJson: boolean, shell: Shell): Promise<Answer> {
-  const { action, ids, delayMs } = order;
-  const dataDir = await chooseShellEnsemble(shell.session.servers, order.dataDir);
+export async function runEnsembleAction(
+  { operands, flags, json: isJson }: Call<typeof ensembleFlags>,
+  shell: Shell,
+): Promise<Answer> {
+  const [action, ...ids] = operands.map(({ text }) => text);
+  const dataDir = await chooseShellEnsemble(shell.session.servers, flags["data-dir"]);
   if (action === "status") return await print(await showEnsemble(dataDir), isJson, shell);
   if (action === "down") return await print(await stopLocalEnsemble(dataDir), isJson, shell);
   const answer = await print(
-    await runServerAction(dataDir, action as ServerAction, ids, delayMs),
+    await runServerAction(dataDir, action as ServerAction, ids, flags.delay),
     isJson,
     shell,
   );

@@ -14,9 +14,8 @@ export const syncCommand = defineCommand({
   details: "Later reads see every write committed before the sync. The path does not matter.",
   operands: [{ name: "path", kind: "path" }],
   examples: ["sync /"],
-  async run(call, shell) {
+  async run(call, { client }) {
     const path = call.text(0);
-    const { client } = shell;
     const isSynced = await awaitWithTimeout(client.sync(path).then(() => true), syncTimeoutMs);
     if (!isSynced) throw failure("Sync has failed. No answer in 30 s", { code: "TIMEOUT", path });
     return { text: "Sync is OK", json: () => ({ path, synced: true }) };

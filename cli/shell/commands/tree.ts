@@ -1,4 +1,4 @@
-import { childPath } from "../../../src/protocol/path.ts";
+import { nodeName, parentPath } from "../../../src/protocol/path.ts";
 import { makeIntegerParser } from "../operands.ts";
 import { defineCommand } from "../shell_command.ts";
 import { showText } from "../../lib/kit/text/show.ts";
@@ -33,7 +33,7 @@ export const treeCommand = defineCommand({
       depth,
       onError: collectForbidden(forbidden),
     });
-    const below = groupByParent(paths.slice(1));
+    const below = Map.groupBy(paths.slice(1), parentPath);
     const lines = [showText(path)];
     drawBranches(path, "", below, lines);
     lines.push("", formatCount(paths.length, "znode"));
@@ -53,28 +53,16 @@ function getPathDepth(path: string): number {
   return path === "/" ? 0 : path.split("/").length;
 }
 
-function groupByParent(paths: readonly string[]): Map<string, string[]> {
-  const below = new Map<string, string[]>();
-  for (const path of paths) {
-    const slash = path.lastIndexOf("/");
-    const parent = slash === 0 ? "/" : path.slice(0, slash);
-    const names = below.get(parent);
-    if (names === undefined) below.set(parent, [path.slice(slash + 1)]);
-    else names.push(path.slice(slash + 1));
-  }
-  return below;
-}
-
 function drawBranches(
   path: string,
   indent: string,
   below: ReadonlyMap<string, string[]>,
   lines: string[],
 ): void {
-  const names = below.get(path)?.sort() ?? [];
-  for (const [at, name] of names.entries()) {
-    const isLast = at === names.length - 1;
-    lines.push(`${indent}${isLast ? "└── " : "├── "}${showText(name)}`);
-    drawBranches(childPath(path, name), `${indent}${isLast ? "    " : "│   "}`, below, lines);
+  const children = below.get(path)?.sort() ?? [];
+  for (const [at, child] of children.entries()) {
+    const isLast = at === children.length - 1;
+    lines.push(`${indent}${isLast ? "└── " : "├── "}${showText(nodeName(child))}`);
+    drawBranches(child, `${indent}${isLast ? "    " : "│   "}`, below, lines);
   }
 }

@@ -5,7 +5,6 @@ import { defineCommand } from "../shell_command.ts";
 export const versionCommand = defineCommand({
   name: "version",
   family: "shell",
-  usage: "",
   about: "Print the version of this shell",
   examples: ["version"],
   needsSession: false,

@@ -66,7 +66,7 @@ export const removeWatchesCommand = defineCommand({
       throw wrongUsage("only one of -c, -d, -a, -p and -r can be given");
     }
   },
-  async run(call, shell) {
+  async run(call, { client }) {
     const path = call.text(0);
     const { children, data, persistent, recursive, local } = call.flags;
     const type: WatcherType = children
@@ -78,7 +78,6 @@ export const removeWatchesCommand = defineCommand({
       : recursive
       ? "persistentRecursive"
       : "any";
-    const { client } = shell;
     await client.removeWatches(path, type, { local });
     return { text: null, json: () => ({ path, type }) };
   },
