@@ -1,4 +1,5 @@
 import { availableParallelism } from "node:os";
+import { z } from "zod/mini";
 import type { Logger } from "../../../src/base/log.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import type { WorkersOptions } from "../../../src/io/workers/start_with_workers.ts";
@@ -6,6 +7,11 @@ import { serverProcessesMax } from "../../../src/workers/worker_limits.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { getOwnCommand } from "../kit/self.ts";
 import type { ServerFlags } from "../server_config/server_flags.ts";
+
+const countSchema = z.pipe(
+  z.pipe(z.string().check(z.regex(/^[0-9]{1,4}$/)), z.transform(Number)),
+  z.number().check(z.gte(1), z.lte(serverProcessesMax)),
+);
 
 /**
  * Reads `--workers`.
@@ -19,11 +25,11 @@ export function readWorkers(
   platform: string = process.platform,
 ): WorkersOptions | undefined {
   if (workers === undefined) return undefined;
-  const count = Number(workers);
-  if (!/^[0-9]{1,4}$/.test(workers) || count < 1 || count > serverProcessesMax) {
+  const count = countSchema.safeParse(workers);
+  if (!count.success) {
     throw wrongUsage(`--workers ${workers} must be a whole number from 1 to ${serverProcessesMax}`);
   }
-  if (count === 1) return undefined;
+  if (count.data === 1) return undefined;
   if (platform !== "linux") {
     throw wrongUsage(
       `--workers ${workers} needs Linux, which spreads clients over the processes that share a port; ${platform} does not`,
@@ -40,7 +46,7 @@ export function readWorkers(
   if (config.client === undefined && config.tls?.port === undefined) {
     throw wrongUsage(`--workers ${workers} needs a client port, and none is configured`);
   }
-  return { count: count - 1, command: [...getOwnCommand(), "server-worker"], logLevel, logFormat };
+  return { count: count.data - 1, command: [...getOwnCommand(), "server-worker"], logLevel, logFormat };
 }
 
 /** Warns if there are more processes than cores. */
