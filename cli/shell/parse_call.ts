@@ -74,8 +74,13 @@ export function parseCall(
   const json = context.json === true || given.has("json");
   if (given.has("help")) {
     if (operands.length > 0) throw helpWithOperandsError(command, words);
-    const call = makeCall({ flags: {}, operands: [], data: null, json, withStat: false, pending: [] });
-    return { call, help: true, words, warnings: [], valueWarnings: [] };
+    return {
+      call: new Arguments({}, [], null, json, false, []),
+      help: true,
+      words,
+      warnings: [],
+      valueWarnings: [],
+    };
   }
   const flags = parseFlagValues(command, given);
   const placed = placeOperands(command, words, operands, flags, context.place ?? null);
@@ -87,8 +92,7 @@ export function parseCall(
   const data = isBase64 ? decodeBase64(dataWord.text) : dataWord?.data ?? null;
   const pending = words.filter(({ isPending }) => isPending);
   const withStat = json || context.withStat === true;
-  const pendingTexts = pending.map(({ text }) => text);
-  const call = makeCall({ flags, operands: checked, data, json, withStat, pending: pendingTexts });
+  const call = new Arguments(flags, checked, data, json, withStat, pending.map(({ text }) => text));
   // `check` needs no real path or data, so it can run even if those operands are placeholders.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) {
@@ -103,11 +107,11 @@ export function parseCall(
 }
 
 /** @returns The call with the content of its `--file` as data. @throws {CliError} */
-export function withFileData(call: Call, bytes: Uint8Array): Call {
-  const data = call.flags.base64 === true
+export function withFileData({ flags, operands, json, withStat, pending }: Call, bytes: Uint8Array): Call {
+  const data = flags.base64 === true
     ? decodeBase64(new TextDecoder().decode(bytes).replace(/\s/g, ""))
     : bytes;
-  return { ...call, data };
+  return new Arguments(flags, operands, data, json, withStat, pending);
 }
 
 /** @returns The words of a valid call, with absolute paths, as a single command needs them. */
@@ -172,8 +176,33 @@ export function findFlagsInUsage(usage: string): string[] {
   return usage.match(/(?<![\w-])--?\w[\w-]*/g) ?? [];
 }
 
-function makeCall(parts: Omit<Call, "text">): Call {
-  return { ...parts, text: (index) => parts.operands[index]?.text ?? "" };
+class Arguments implements Call {
+  readonly flags: Call["flags"];
+  readonly operands: readonly Word[];
+  readonly data: Uint8Array | null;
+  readonly json: boolean;
+  readonly withStat: boolean;
+  readonly pending: readonly string[];
+
+  constructor(
+    flags: Call["flags"],
+    operands: readonly Word[],
+    data: Uint8Array | null,
+    json: boolean,
+    withStat: boolean,
+    pending: readonly string[],
+  ) {
+    this.pending = pending;
+    this.flags = flags;
+    this.operands = operands;
+    this.data = data;
+    this.json = json;
+    this.withStat = withStat;
+  }
+
+  text(index: number): string {
+    return this.operands[index]?.text ?? "";
+  }
 }
 
 /** Sorts words into flags and operands, up to a comment. Warns of words that may be in the wrong group. */
