@@ -10,7 +10,7 @@ import { LogEntryBuffer } from "../../../src/storage/log/log_entry_buffer.ts";
 import { LogFileReader } from "../../../src/storage/log/log_file_reader.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { writeErr, writeOut } from "../../lib/kit/output.ts";
+import { LineOutput, writeErr, writeOut } from "../../lib/kit/output.ts";
 import { adviseOnDamage, findStorage } from "../../lib/server_data/server_storage.ts";
 import { readZxid } from "../../lib/kit/text/times.ts";
 import { formatTxnLine } from "./txn_text.ts";
@@ -25,7 +25,7 @@ export interface TxnLogFlags {
   readonly zxid?: string;
 }
 
-/** Text and txns are written in pieces of this size, in bytes. */
+/** A copy is written in pieces of this size, in bytes. */
 const chunkBytes = 256 * 1024;
 
 /** @returns The exit code. @throws {CliError} If the file cannot be read, or the copy cannot be written. */
@@ -56,16 +56,18 @@ function parseChopZxid(text: string | undefined): number {
 }
 
 function dump(reader: LogFileReader): ExitCode {
-  let text = headLine;
+  const output = new LineOutput();
+  output.print(headLine);
   let count = 0;
-  for (; reader.isOpen && reader.next(); count++) {
-    const line = formatEntry(reader);
-    text += reader.hasBadChecksum ? `CRC ERROR - ${line}\n${line}\n` : `${line}\n`;
-    if (text.length < chunkBytes) continue;
-    writeOut(text);
-    text = "";
+  try {
+    for (; reader.isOpen && reader.next(); count++) {
+      const line = formatEntry(reader);
+      output.print(reader.hasBadChecksum ? `CRC ERROR - ${line}\n${line}\n` : `${line}\n`);
+    }
+  } finally {
+    output.end();
   }
-  writeOut(`${text}EOF reached after ${count} txns.\n`);
+  writeOut(`EOF reached after ${count} txns.\n`);
   return ExitCode.done;
 }
 

@@ -76,6 +76,17 @@ test("txn-log repairs a damaged log, and the server loads the copy in its place"
   await repaired.stop();
 });
 
+test("txn-log prints the txns before the damage that ends it", () => {
+  const damaged = makeTempPath("log.1");
+  const bytes = readFileSync(log);
+  const place = bytes.indexOf("/apple");
+  writeFileSync(damaged, bytes.fill(0, place - 48, place + 10));
+  const { code, out, err } = zoon("txn-log", damaged);
+  expect([code, err]).toEqual([1, expect.stringContaining("cannot be trusted")]);
+  expect(zoon("txn-log", log).out).toStartWith(out);
+  expect(out.match(/(?<= zxid )0x\w+/g)).toEqual(["0x1", "0x2", "0x3", "0x4"]);
+});
+
 test("a server with zeros in its log does not start until a repair keeps all that can be read", async () => {
   const damagedDir = makeTempPath();
   const first = await startServer({ cfg: null, dataDir: damagedDir });
