@@ -1,4 +1,4 @@
-import { ConfigError } from "../../src/config/config_error.ts";
+import { ConfigError, describeConfigProblem } from "../../src/config/config_error.ts";
 import { explainIgnoredLine, unusedApacheKeys } from "../../src/config/key_report.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
@@ -37,7 +37,8 @@ function readSetting(text: string): Setting {
 export function findIgnoredSettings(settings: readonly Setting[]): string[] {
   return settings.flatMap(([key, value]) => {
     const reason = explainIgnoredLine(key, value);
-    return reason === undefined ? [] : `${key}=${value} would be ignored: ${reason}`;
+    // The value of a misspelt key may be a secret.
+    return reason === undefined ? [] : `a setting would be ignored: ${reason}`;
   });
 }
 
@@ -73,9 +74,6 @@ export function checkSettings(
     );
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const problems = error.problems.map(({ key, value, rule }) =>
-      key === undefined ? rule : `${key}${value === undefined ? "" : `=${value}`} ${rule}`
-    );
-    throw wrongUsage(problems.join("\n"));
+    throw wrongUsage(error.problems.map(describeConfigProblem).join("\n"));
   }
 }

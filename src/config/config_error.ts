@@ -16,7 +16,7 @@ export class ConfigError extends Error {
   readonly problems: readonly ConfigProblem[];
 
   constructor(problems: readonly ConfigProblem[]) {
-    super(problems.map(formatConfigProblem).join("\n"));
+    super(problems.map((problem) => `${problem.where}: ${describeConfigProblem(problem)}`).join("\n"));
     this.problems = problems;
   }
 }
@@ -33,8 +33,8 @@ export function maskIfSecret(key: string, value: string): string {
   return value !== "" && (isSecret(key) || /(?:passw\w*|superdigest) *[=:]/i.test(value)) ? "***" : value;
 }
 
-function formatConfigProblem({ where, key, value: written, rule }: ConfigProblem): string {
-  if (key === undefined) return `${where}: ${rule}`;
-  const value = written && maskIfSecret(key, written);
-  return value === undefined ? `${where}: ${key} ${rule}` : `${where}: ${key}=${value} ${rule}`;
+/** @returns The key, the value unless it is a secret, and the broken rule. */
+export function describeConfigProblem({ key, value, rule }: ConfigProblem): string {
+  if (key === undefined) return rule;
+  return value === undefined ? `${key} ${rule}` : `${key}=${maskIfSecret(key, value)} ${rule}`;
 }

@@ -2,7 +2,7 @@ import { statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { LogFields } from "../../../src/base/log.ts";
-import { maskIfSecret } from "../../../src/config/config_error.ts";
+import { describeConfigProblem } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
@@ -85,12 +85,10 @@ export function checkConfig(
     loaded = loadServerConfig({ ...sources, readFile });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const findings = error.problems.map(({ where, key, value, rule }): Finding => ({
+    const findings = error.problems.map((problem): Finding => ({
       severity: "error",
-      where,
-      seen: key === undefined
-        ? rule
-        : `${key}${value === undefined ? "" : `=${maskIfSecret(key, value)}`} ${rule}`,
+      where: problem.where,
+      seen: describeConfigProblem(problem),
       advice: "correct the configuration; otherwise the server will not start",
     }));
     return { findings };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
-import { checkSettings, parseSettings } from "../../../../cli/ensemble/settings.ts";
+import { checkSettings, findIgnoredSettings, parseSettings } from "../../../../cli/ensemble/settings.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
 
 const directory = makeTempDir();
@@ -40,4 +40,19 @@ describe("checkSettings()", () => {
       );
     expect(() => checkSettings(directory, layout, [["initLimit", "0"]], layout)).toThrow("initLimit");
   });
+
+  test("hides a password that has run into another key's value", () => {
+    expect(() =>
+      checkSettings(directory, layout, [["snapCount", "5 ssl.keyStore.password=s3cret"]], undefined)
+    )
+      .toThrow(/^snapCount=\*\*\* must be a whole number$/);
+  });
+});
+
+test("findIgnoredSettings() shows no value, since a misspelt key may have a secret", () => {
+  expect(findIgnoredSettings([["ssl.keyStore.pasword", "s3cret"], ["snapCount", "5"], ["forceSync", "true"]]))
+    .toEqual([
+      "a setting would be ignored: ssl.keyStore.pasword is not a key of zoo.cfg. Did you mean ssl.keyStore.password?",
+      "a setting would be ignored: forceSync must be yes or no",
+    ]);
 });
