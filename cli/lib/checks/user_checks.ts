@@ -1,9 +1,10 @@
-import { closeSync, existsSync, openSync, realpathSync, rmSync, statSync } from "node:fs";
+import { closeSync, existsSync, openSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { installedConfig } from "../connect/which_server/installed_config.ts";
 import { findUser, type SystemUser } from "../kit/process/system_users.ts";
 import { findExistingAncestor } from "../kit/files/emptied_directory.ts";
+import { realPath } from "../server_data/data_user.ts";
 import type { AddFinding } from "../status/finding.ts";
 
 /** The user of the installed service, in our package and in Debian's. */
@@ -58,14 +59,6 @@ function findServerUser({ storage: { dataDir }, configFile }: ServerConfig): Sys
   }
   const isInstalled = configFile !== undefined && realPath(configFile) === realPath(installedConfig);
   return isInstalled ? findUser(({ name }) => name === serviceUser) : undefined;
-}
-
-function realPath(path: string): string | undefined {
-  try {
-    return realpathSync(path);
-  } catch {
-    return undefined;
-  }
 }
 
 function listTlsFiles({ tls, ensemble, http }: ServerConfig): string[] {
