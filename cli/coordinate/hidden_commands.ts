@@ -3,7 +3,7 @@ import { createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
 
 /**
  * `zoon foreground`: becomes a command that has the terminal. Hidden from users; see
- * `kit/process/job_control.ts`.
+ * `cli/lib/user_command/job_control.ts`.
  */
 export function defineForegroundCommand() {
   return new Command("foreground")
@@ -21,7 +21,7 @@ export function defineForegroundCommand() {
 
 /**
  * `zoon kill-command`: kills all processes of a command. Hidden from users; see
- * `kit/process/command_guard.ts`.
+ * `cli/lib/user_command/command_guard.ts`.
  */
 export function defineKillCommand() {
   return new Command("kill-command")

@@ -1,7 +1,7 @@
 import { ZkError } from "../../../mod.ts";
-import { type Candidate, Election, type Lock, LockTimeoutError } from "../../../src/recipes/mod.ts";
+import { type Candidate, Election, LockTimeoutError } from "../../../src/recipes/mod.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
-import { chooseGraceMs, type HeldEnd, HeldRun } from "../../lib/user_command/held_command.ts";
+import { chooseGraceMs, formatHeldLock, type HeldEnd, HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
@@ -65,7 +65,7 @@ async function lead(
     return held;
   });
   try {
-    if (command.length === 0) writeOut(formatLeadership(leadership, flags.json === true));
+    if (command.length === 0) writeOut(formatHeldLock(leadership, flags.json === true));
     const env = {
       ZOON_LEADER_PATH: path,
       ZOON_LEADER_NODE: leadership.path,
@@ -78,10 +78,6 @@ async function lead(
     if (leadership.held) await leadership.release();
     else void leadership.release();
   }
-}
-
-function formatLeadership({ path, token }: Lock, json: boolean): string {
-  return json ? `${JSON.stringify({ node: path, token })}\n` : `${path} ${token}\n`;
 }
 
 /** Prints the leader at each change, until a signal arrives. */

@@ -8,7 +8,7 @@ import {
   Semaphore,
 } from "../../../src/recipes/mod.ts";
 import { CliError, ExitCode } from "../../lib/kit/errors.ts";
-import { chooseGraceMs, HeldRun } from "../../lib/user_command/held_command.ts";
+import { chooseGraceMs, formatHeldLock, HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { refuseMixedLockKinds } from "../../lib/user_command/lock_kinds.ts";
@@ -87,8 +87,4 @@ function createLockable(zk: ZooKeeper, path: string, flags: LockFlags, graceMs: 
 
 function describeHolder({ holder }: LockTimeoutError): string {
   return holder === null || holder === "" ? "" : ` by ${JSON.stringify(holder)}`;
-}
-
-function formatHeldLock({ path, token }: Lock, json: boolean): string {
-  return json ? `${JSON.stringify({ node: path, token })}\n` : `${path} ${token}\n`;
 }

@@ -211,3 +211,8 @@ export function chooseGraceMs(zk: ZooKeeper, graceMs: number | undefined): numbe
       "Shorten --grace, or raise --session-timeout. The servers grant at most their maxSessionTimeout",
   );
 }
+
+/** @returns The line with the znode and the fencing token of a lock or a leadership. */
+export function formatHeldLock({ path, token }: Lock, json: boolean): string {
+  return json ? `${JSON.stringify({ node: path, token })}\n` : `${path} ${token}\n`;
+}
