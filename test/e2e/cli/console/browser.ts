@@ -60,11 +60,12 @@ export class Browser implements AsyncDisposable {
     );
     const url = `http://127.0.0.1:${port}`;
     const targets = await (await fetch(`${url}/json/list`)).json() as Target[];
-    const browser = await Browser.#attach(
-      url,
-      targets.find(({ type }) => type === "page")!,
-      () => process.stop(),
-    );
+    const close = () => {
+      // Not a signal, after which Chromium leaves a temporary directory. It may exit without a reply.
+      void browser.send("Browser.close");
+      return process.ended;
+    };
+    const browser: Browser = await Browser.#attach(url, targets.find(({ type }) => type === "page")!, close);
     await browser.resize(size);
     return browser;
   }
@@ -170,8 +171,8 @@ export class Browser implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#socket.close();
     await this.#close();
+    this.#socket.close();
   }
 
   #onReply({ id, method, params, result, error }: Reply): void {
