@@ -1,4 +1,4 @@
-import { ConfigError, describeConfigProblem } from "../../src/config/config_error.ts";
+import { ConfigError, describeConfigProblem, isSecret } from "../../src/config/config_error.ts";
 import { explainIgnoredLine, unusedApacheKeys } from "../../src/config/key_report.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
@@ -23,7 +23,8 @@ function readSetting(text: string): Setting {
   const at = text.indexOf("=");
   const key = text.slice(0, at).trim();
   if (at < 1 || !/^[\w.]+$/.test(key)) {
-    throw wrongUsage(`--set ${text} must be a key and a value, such as --set snapCount=1000`);
+    const shown = isSecret(text) ? "***" : text;
+    throw wrongUsage(`--set ${shown} must be a key and a value, such as --set snapCount=1000`);
   }
   if (isOwnKey(key)) {
     throw wrongUsage(

@@ -24,6 +24,15 @@ describe("parseSettings()", () => {
       expect(() => parseSettings({ set: [text] })).toThrow('"zoon ensemble" sets');
     }
   });
+
+  test.each([
+    "-Dzookeeper.ssl.keyStore.password=s3cret",
+    "ssl.keyStore.password:s3cret",
+    "superDigest s3cret",
+  ])(
+    "does not repeat %s",
+    (text) => expect(() => parseSettings({ set: [text] })).toThrow(/^--set \*\*\* must be a key and a value/),
+  );
 });
 
 describe("checkSettings()", () => {
