@@ -128,8 +128,9 @@ export class ChaosRun {
     );
     this.#logs = new LogKeeper(ensemble.members.map(logPlaceOf));
     const { flavors, tickMs } = options;
-    const isAllZoon = flavors.every((flavor) => flavor === "zoon");
-    this.#judge = new Judge({ tickMs, staleMs: isAllZoon ? null : tickMs * (syncLimit + 2) });
+    const apacheServers = flavors.flatMap((flavor, at) => flavor === "zoon" ? [] : at + 1);
+    const staleMs = apacheServers.length === 0 ? null : tickMs * (syncLimit + 2);
+    this.#judge = new Judge({ tickMs, staleMs, apacheServers });
     this.#report = {
       seed: options.seed,
       flavor: [...new Set(flavors)].join(", "),

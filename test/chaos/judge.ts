@@ -6,6 +6,7 @@
  * committed. If even this order breaks a property, the clocks are not the reason.
  */
 import type { TraceEvent } from "../../src/base/trace.ts";
+import { ErrorCode } from "../../src/protocol/error_code.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import { AgreedHistory } from "../simulation/checkers/agreed_history.ts";
 import { clientCheckers } from "../simulation/checkers/all_checkers.ts";
@@ -41,6 +42,8 @@ export interface JudgeOptions {
    * servers are Zoon's: then nothing is excused.
    */
   readonly staleMs: number | null;
+  /** The ids of Apache's servers (default: none). */
+  readonly apacheServers?: readonly number[];
 }
 
 /** The server that is said to have proposed and committed all agreed txns. It always leads. */
@@ -101,6 +104,7 @@ export class Judge {
     this.#nextTxn = 0;
     const ends = findEnds([...evidence.txns.dropped, ...evidence.txns.agreed]);
     for (const { atMs, event } of evidence.recording.events) {
+      if (event.kind === "broken" && event.skipped && this.#maySkipReply(event.skipped)) continue;
       this.#nowMs = atMs;
       this.#commitUpTo(getProvenZxid(event));
       if (event.kind === "replied") this.#repliedMs.set(event.operation, atMs);
@@ -167,6 +171,20 @@ export class Judge {
       this.#evidence.recording.disturbances.some(({ beganMs, endedMs }) =>
         beganMs <= session.beganMs && this.#nowMs <= endedMs + staleMs
       );
+  }
+
+  /**
+   * A write that the leader refuses with SESSIONMOVED gets no reply, and its server closes the connection.
+   * Apache's server may still send the replies to later reads first. The write has changed nothing.
+   */
+  #maySkipReply({ server, session, xid }: Operation): boolean {
+    if (!this.#options.apacheServers?.includes(server)) return false;
+    return this.#evidence.txns.agreed.some(({ entry }) => {
+      const { header, body } = decodeEntry(entry);
+      const parts = body.type === OpCode.multi ? body.txns : [body];
+      return header.clientId === session && header.cxid === xid &&
+        parts.some((part) => part.type === OpCode.error && part.code === ErrorCode.sessionMoved);
+    });
   }
 
   #findCommittedEndMs(id: bigint): number {

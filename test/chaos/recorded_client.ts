@@ -207,10 +207,15 @@ class Recorder implements Socket, SocketEvents {
     }
     // Replies to pings may overtake others.
     const at = xid === Xid.ping ? this.#pending.findIndex((one) => one.xid === xid) : 0;
-    const [operation] = this.#pending.splice(at, 1);
+    const operation: Operation | undefined = this.#pending[at];
     if (operation?.xid !== xid) {
-      return this.#break(`a reply to request ${xid} where one to ${operation?.xid ?? "none"} was due`);
+      const skipped = this.#pending.some((one) => one.xid === xid) ? operation : undefined;
+      return this.#break(
+        `a reply to request ${xid} where one to ${operation?.xid ?? "none"} was due`,
+        skipped,
+      );
     }
+    this.#pending.splice(at, 1);
     Object.assign(operation, { outcome: "replied", zxid, error });
     if (error === 0) decodeReply(reader, operation);
     this.#recording.add({ kind: "replied", operation });
@@ -231,8 +236,10 @@ class Recorder implements Socket, SocketEvents {
     this.#tell("connected");
   }
 
-  #break(reason: string): void {
-    this.#recording.add({ kind: "broken", session: this.#session, reason });
+  /** The client closes such a connection, and reads nothing more from it. */
+  #break(reason: string, skipped?: Operation): void {
+    this.#isClosed = true;
+    this.#recording.add({ kind: "broken", session: this.#session, reason, skipped });
   }
 
   #finish(): void {

@@ -31,7 +31,13 @@ export type ClientEvent =
     readonly session: bigint;
     readonly how: "told expired" | "gave up" | "closed" | "abandoned";
   }
-  | { readonly kind: "broken"; readonly session: bigint; readonly reason: string };
+  | {
+    readonly kind: "broken";
+    readonly session: bigint;
+    readonly reason: string;
+    /** The request whose reply was due, if the server has answered a later one instead. */
+    readonly skipped?: Operation;
+  };
 
 /** How a server's process ended. */
 export type EndOfProcess = "killed" | "power cut" | "stopped";

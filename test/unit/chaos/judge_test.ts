@@ -309,6 +309,26 @@ test("A sync that misses a write is excused only for Apache, and only a short ti
   expect(judgeAfter(2800, 5000)).toEqual({ stale: 1, excused: 0 });
 });
 
+test("A skipped reply is excused only for Apache, and only if the leader has refused it as moved", () => {
+  const isReported = (apacheServers: number[], body: TxnBody, session = alice, cxid = 2) => {
+    const round = new Round();
+    const skipped = round.send(setA("1"));
+    round.txn(body, session, cxid);
+    round.recording.add({ kind: "broken", session: alice, reason: "a later reply", skipped }, ++round.nowMs);
+    const violations = round.judge(new Judge({ tickMs: 400, staleMs: 2800, apacheServers }));
+    return violations.includes("SessionOrder: session 0x100 was sent a later reply");
+  };
+  const moved = { type: OpCode.error, code: ErrorCode.sessionMoved } as const;
+  expect([isReported([1], moved), isReported([1], { type: OpCode.multi, txns: [moved] })]).toEqual([
+    false,
+    false,
+  ]);
+  expect(isReported([2, 3], moved)).toBe(true);
+  expect(isReported([1], { ...moved, code: ErrorCode.badVersion })).toBe(true);
+  expect(isReported([1], sets("/a", "1", 1))).toBe(true);
+  expect([isReported([1], moved, bob), isReported([1], moved, alice, 1)]).toEqual([true, true]);
+});
+
 test("The end of a session that is not open is excused only for Apache, and only if it deletes nothing", () => {
   const judgeEnd = (staleMs: number | null, session: bigint, end = ends) => {
     const round = new Round();

@@ -53,3 +53,14 @@ test("A watch event behind the end of its session is not recorded", async () => 
   expect(kinds()).toEqual(["connected", "invoked", "replied", "ended", "disconnected"]);
   expect([...recording.sessions.values()].map(({ how }) => how)).toEqual(["closed"]);
 });
+
+test("A skipped reply is recorded once, and the requests of that connection are lost", async () => {
+  const { world, connection, client, recording, kinds } = await connected();
+  const writes = ["/a", "/b", "/c"].map((path) => failure(client.zk.delete(path)));
+  await world.settle();
+  const [, ...later] = writes.map(() => connection.expect(OpCode.delete).xid);
+  connection.sendBytes(...later.map((xid) => replyFrame(xid)));
+  await Promise.all(writes);
+  expect(kinds().slice(4)).toEqual(["broken", "lost", "lost", "lost", "disconnected"]);
+  expect(recording.events[4].event).toMatchObject({ skipped: { request: { path: "/a" } } });
+});
