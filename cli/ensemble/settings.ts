@@ -22,13 +22,13 @@ export function parseSettings(
 function readSetting(text: string): Setting {
   const at = text.indexOf("=");
   const key = text.slice(0, at).trim();
+  const shown = isSecret(text) ? "***" : text;
   if (at < 1 || !/^[\w.]+$/.test(key)) {
-    const shown = isSecret(text) ? "***" : text;
     throw wrongUsage(`--set ${shown} must be a key and a value, such as --set snapCount=1000`);
   }
   if (isOwnKey(key)) {
     throw wrongUsage(
-      `--set ${text}: "zoon ensemble" sets ${key} itself; use --data-dir, --base-port or --observers`,
+      `--set ${shown}: "zoon ensemble" sets ${key} itself; use --data-dir, --base-port or --observers`,
     );
   }
   return [key, text.slice(at + 1).trim()];

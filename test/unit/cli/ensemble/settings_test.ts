@@ -29,9 +29,10 @@ describe("parseSettings()", () => {
     "-Dzookeeper.ssl.keyStore.password=s3cret",
     "ssl.keyStore.password:s3cret",
     "superDigest s3cret",
+    "clientPort=2181 ssl.keyStore.password=s3cret",
   ])(
     "does not repeat %s",
-    (text) => expect(() => parseSettings({ set: [text] })).toThrow(/^--set \*\*\* must be a key and a value/),
+    (text) => expect(() => parseSettings({ set: [text] })).toThrow(/^--set \*\*\*(?!.*s3cret)/),
   );
 });
 
