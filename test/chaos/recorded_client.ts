@@ -15,7 +15,7 @@ import { decodeConnectRequest, decodeConnectResponse } from "../../src/protocol/
 import { Xid } from "../../src/protocol/op_code.ts";
 import type { EventType } from "../../src/protocol/watch_event.ts";
 import { decodeRequest } from "../simulation/clients/decode_request.ts";
-import { decodeReply, type Operation, pendingOperation } from "../simulation/clients/operation.ts";
+import { decodeReply, isWrite, type Operation, pendingOperation } from "../simulation/clients/operation.ts";
 import type { Recording } from "./recording.ts";
 
 const frameBytesMax = 16 * 1024 * 1024;
@@ -209,10 +209,10 @@ class Recorder implements Socket, SocketEvents {
     const at = xid === Xid.ping ? this.#pending.findIndex((one) => one.xid === xid) : 0;
     const operation: Operation | undefined = this.#pending[at];
     if (operation?.xid !== xid) {
-      const skipped = this.#pending.some((one) => one.xid === xid) ? operation : undefined;
+      const isLaterRead = this.#pending.some((one) => one.xid === xid && !isWrite(one.request));
       return this.#break(
         `a reply to request ${xid} where one to ${operation?.xid ?? "none"} was due`,
-        skipped,
+        isLaterRead ? operation : undefined,
       );
     }
     this.#pending.splice(at, 1);

@@ -35,7 +35,7 @@ export type ClientEvent =
     readonly kind: "broken";
     readonly session: bigint;
     readonly reason: string;
-    /** The request whose reply was due, if the server has answered a later one instead. */
+    /** The request whose reply was due, if the server has answered a later read instead. */
     readonly skipped?: Operation;
   };
 

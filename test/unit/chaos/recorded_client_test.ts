@@ -54,13 +54,17 @@ test("A watch event behind the end of its session is not recorded", async () => 
   expect([...recording.sessions.values()].map(({ how }) => how)).toEqual(["closed"]);
 });
 
-test("A skipped reply is recorded once, and the requests of that connection are lost", async () => {
-  const { world, connection, client, recording, kinds } = await connected();
-  const writes = ["/a", "/b", "/c"].map((path) => failure(client.zk.delete(path)));
-  await world.settle();
-  const [, ...later] = writes.map(() => connection.expect(OpCode.delete).xid);
-  connection.sendBytes(...later.map((xid) => replyFrame(xid)));
-  await Promise.all(writes);
-  expect(kinds().slice(4)).toEqual(["broken", "lost", "lost", "lost", "disconnected"]);
-  expect(recording.events[4].event).toMatchObject({ skipped: { request: { path: "/a" } } });
-});
+test.each([["read", "/a"], ["write", undefined]])(
+  "A reply to a later %s breaks the connection once, and all its requests are lost",
+  async (kind, skippedPath) => {
+    const { world, connection, client: { zk }, recording, kinds } = await connected();
+    const sendLater = (path: string) => kind === "read" ? zk.getData(path) : zk.delete(path);
+    const failures = [zk.delete("/a"), sendLater("/b"), sendLater("/c")].map((request) => failure(request));
+    await world.settle();
+    connection.sendBytes(...recording.operations.slice(1).map(({ xid }) => replyFrame(xid)));
+    await Promise.all(failures);
+    expect(kinds().slice(4)).toEqual(["broken", "lost", "lost", "lost", "disconnected"]);
+    const { event } = recording.events[4];
+    expect(event.kind === "broken" && event.skipped?.request.path).toBe(skippedPath);
+  },
+);
