@@ -25,6 +25,8 @@ async function startSecureServer(
     dataDir: home,
     initLimit: "10",
     syncLimit: "5",
+    // On a busy machine, a short pause must not make the server sick.
+    silentLeaderMs: "30000",
     standaloneEnabled: "false",
     quorumListenOnAllIPs: "true",
     "server.1": `${host}:${await freePort()}:${await freePort()}`,
