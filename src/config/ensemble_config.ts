@@ -125,8 +125,6 @@ function buildMemberSettings(input: ConfigInput, membership: Membership, tickMs:
     observerSync: values.syncEnabled,
     /** The leader serves clients, too. */
     leaderServes: values.leaderServes,
-    /** Servers disconnect from a peer that has been silent for this long; 0 leaves that to `syncLimit`. */
-    silentLeaderMs: values.silentLeaderMs,
     /** Preferred leaders. Any other leader hands the leadership over to one of them. */
     preferredLeaders: values.preferredLeaders ?? [],
     /** Settings of TLS between servers; undefined if it is off. */

@@ -150,6 +150,11 @@ export function buildServerConfig(input: ConfigInput) {
     disabledKeeperFeatures: values["keeper.disabledFeatures"],
     /** Serve reads while cut off from the ensemble. */
     readOnlyMode: values["readonlymode.enabled"],
+    /**
+     * Members disconnect from a peer that has been silent for this long; 0 leaves that to `syncLimit`. A
+     * pause shorter than this value does not make a server sick. That holds for a standalone server, too.
+     */
+    silentLeaderMs: values.silentLeaderMs,
     /** How long a member without a leader keeps its clients connected. Workers need this value, too. */
     holdClientsMs: values.holdClientsMs,
     /** A standalone server always refuses `reconfig`. This flag only selects the error that it returns. */

@@ -146,7 +146,7 @@ export class ServerCore {
       },
       options.databaseUser ?? hub,
     );
-    const silentLeaderMs = config.ensemble?.silentLeaderMs ?? 0;
+    const { silentLeaderMs } = config;
     this.sickness = new Sickness({ world, fsyncs, database: this.database, silentLeaderMs });
     this.pauses = new PauseDetector(clock, () => world.process.cpuSeconds() * 1000);
     this.pauses.onPause((pause) => {

@@ -80,8 +80,7 @@ test.each([3000, 15_000])(
       voters: 5,
       loginSteps: 0,
       hasHandshakes: false,
-      tune: (id, config) =>
-        id === apache ? { ...config, ensemble: { ...config.ensemble!, silentLeaderMs: 0 } } : config,
+      tune: (id, config) => id === apache ? { ...config, silentLeaderMs: 0 } : config,
     });
     stage.start().client(stage.leader).create("/a");
     stage.pass(500);

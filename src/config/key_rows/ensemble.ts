@@ -77,7 +77,8 @@ export const ensembleKeys = {
   silentLeaderMs: defineSetting(decimalInteger({ min: 0, unit: ms }), {
     default: timeouts.silentLeaderMs,
     about: "followers start an election when the leader has been silent for this long; 0 waits for " +
-      "`syncLimit`. Only Zoon has this key",
+      "`syncLimit`. A pause shorter than `silentLeaderMs` does not make a server sick. Only Zoon has " +
+      "this key",
   }),
   holdClientsMs: defineSetting(decimalInteger({ min: 0, unit: ms }), {
     default: timeouts.holdClientsMs,

@@ -66,11 +66,11 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   constructor(options: ReplicaOptions) {
     const { self, core, ensemble } = options;
-    const { configFile, tickMs } = core.config;
+    const { configFile, tickMs, silentLeaderMs } = core.config;
     super(options, configFile && core.world.absolutePath(configFile));
     const { members, network } = this;
     const { clock, logger, random, trace } = core.world;
-    this.#heartbeat = new Heartbeat(ensemble.silentLeaderMs, clock.monotonicMs());
+    this.#heartbeat = new Heartbeat(silentLeaderMs, clock.monotonicMs());
     core.pauses.onPause(({ busyMs }) => this.#heartbeat.onBusy(busyMs, clock.monotonicMs()));
     core.tree.ephemerals.beforeRemoval = (count) => this.announceWork(count * workMsOf.ephemeral);
     core.hub.watches.onManyEvents = (count) => this.announceWork(count * workMsOf.watchEvent);
@@ -368,7 +368,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const { hasVouched, withholdsData, demand } = this.#election;
     const isObserver = state === "OBSERVING";
     const isLogged = !this.#isObserver || !isObserver || ensemble.observerSync;
-    const hasHeartbeats = ensemble.silentLeaderMs > 0;
+    const hasHeartbeats = this.core.config.silentLeaderMs > 0;
     return new LearnerPeer({
       ...learnerParts,
       leader,

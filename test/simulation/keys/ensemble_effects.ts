@@ -1,4 +1,5 @@
 /** What the keys for elections and replication do. */
+import { logTexts } from "../../../src/admin/log_texts.ts";
 import { ignoringEvents } from "../../../src/base/network.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/key_effect.ts";
@@ -78,6 +79,17 @@ export const ensembleEffects: readonly KeyEffect[] = [
       return stage.measure("an election", () => others.some(({ isServing }) => !isServing));
     },
     [["syncLimit", "20", 2000, failsWith(/syncLimit/)], ["silentLeaderMs", "1200", 1200, 500]],
+  ),
+
+  ...Object.entries({ "a standalone server": 1, "a member": 3 }).flatMap(([server, voters]) =>
+    defineEffects(`whether a pause of 2 s makes ${server} sick`, {}, (lines) => {
+      const stage = new KeyStage(lines, { voters }).start();
+      const process = stage.server(1).process!;
+      process.pause();
+      stage.pass(2000);
+      process.resume();
+      return stage.pass(1000).logs.some(({ message }) => message === logTexts.sick);
+    }, [["silentLeaderMs", "5000", false, true]])
   ),
 
   ...defineEffects(

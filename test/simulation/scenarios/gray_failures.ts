@@ -154,7 +154,7 @@ const blockedPortInAMixedEnsemble: Scenario = {
           trace,
           tune: (own, config) =>
             own === id
-              ? { ...config, ensemble: { ...config.ensemble!, silentLeaderMs: 0, syncLimitTicks } }
+              ? { ...config, silentLeaderMs: 0, ensemble: { ...config.ensemble!, syncLimitTicks } }
               : config,
         });
         const { leader, others, ensemble } = stage.pass(afterMs);

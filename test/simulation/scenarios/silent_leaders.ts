@@ -67,8 +67,7 @@ const followerWithoutBeats: Scenario = {
     const stage = new Stage({
       trace,
       ...usualTimes,
-      tune: (id, config) =>
-        id === 1 ? { ...config, ensemble: { ...config.ensemble!, silentLeaderMs: 0 } } : config,
+      tune: (id, config) => id === 1 ? { ...config, silentLeaderMs: 0 } : config,
     }).start().pass(200);
     const client = stage.client(stage.server(2));
     client.create("/a");

@@ -122,7 +122,7 @@ class StuckStage extends Stage {
 
 /** Like Apache's servers, server 1 sends no heartbeats. So a leader keeps it for the whole `syncLimit`. */
 const firstIsSlow: StageOptions["tune"] = (id, config) =>
-  id === 1 ? { ...config, ensemble: { ...config.ensemble!, silentLeaderMs: 0 } } : config;
+  id === 1 ? { ...config, silentLeaderMs: 0 } : config;
 
 const stuckFollower: Scenario = {
   name: "stuck-follower",

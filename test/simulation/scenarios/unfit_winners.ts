@@ -43,8 +43,7 @@ const unreachableWinner: Scenario = {
       const stage = new LedByFirst({
         trace,
         hasHandshakes: true,
-        tune: (id, config) =>
-          id === 2 ? { ...config, ensemble: { ...config.ensemble!, silentLeaderMs } } : config,
+        tune: (id, config) => id === 2 ? { ...config, silentLeaderMs } : config,
       });
       const { network } = stage.ensemble;
       network.blockPort(stage.unfit.host, ports.quorum, "drops");

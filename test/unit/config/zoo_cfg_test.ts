@@ -113,6 +113,7 @@ describe("a zoo.cfg with nothing but a data directory and a port", () => {
       availabilityZone: undefined,
       disabledKeeperFeatures: undefined,
       readOnlyMode: false,
+      silentLeaderMs: 500,
       holdClientsMs: 2000,
       reconfigEnabled: false,
       ensemble: undefined,
