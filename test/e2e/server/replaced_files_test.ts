@@ -3,9 +3,8 @@ import { describe, expect, test } from "bun:test";
 import { closeSync, copyFileSync, mkdirSync, openSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../mod.ts";
-import { readSystemFile } from "../../../src/io/process/system_file.ts";
 import { enterNamespace, unshare } from "../../kit/namespaces.ts";
-import { runProcess, runProcessSync } from "../../kit/process.ts";
+import { listChildPids, runProcess, runProcessSync } from "../../kit/process.ts";
 import { type RunningServer, type ServerOptions, startServer } from "../../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
 import { TerminalRun } from "../../kit/terminal.ts";
@@ -35,7 +34,7 @@ const visit = (url: string) =>
 const logs = (server: RunningServer, pattern: RegExp) => until(`${pattern}`, () => pattern.test(server.err));
 
 function killWorker({ pid }: RunningServer): void {
-  process.kill(Number(readSystemFile(`/proc/${pid}/task/${pid}/children`)), "SIGKILL");
+  process.kill(listChildPids(pid)[0], "SIGKILL");
 }
 
 async function expectCleanStop(server: RunningServer): Promise<void> {

@@ -5,7 +5,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { readProcessStat, readSystemFile } from "../../../src/io/process/system_file.ts";
+import { readProcessStat } from "../../../src/io/process/system_file.ts";
+import { listChildPids } from "../../kit/process.ts";
 import { readyPattern, type RunningServer, startServer } from "../../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
@@ -21,11 +22,6 @@ const words = ["--four-letter-words", "*"];
 
 /** @returns The process in which a session started; 0 is the main one. */
 const processOf = (session: WireSession) => Number(session.id % processesMax);
-
-/** @returns Child processes of this process that still run. */
-function childrenOf(pid: number): number[] {
-  return readSystemFile(`/proc/${pid}/task/${pid}/children`).split(" ").filter(Boolean).map(Number);
-}
 
 const isRunning = (pid: number) => (readProcessStat(pid)[0] ?? "Z") !== "Z";
 
@@ -102,7 +98,7 @@ describe.skipIf(process.platform !== "linux")("a server of three processes", () 
       }
     });
     await until("some writes", () => acknowledged.length > 300 || undefined);
-    const [pid] = childrenOf(server.pid);
+    const [pid] = listChildPids(server.pid);
     const before = server.err.split("A worker serves").length;
     process.kill(pid, "SIGKILL");
     await until(
@@ -125,10 +121,10 @@ describe.skipIf(process.platform !== "linux")("a server of three processes", () 
   });
 
   test("a frozen worker is detected and replaced", async () => {
-    const [pid] = childrenOf(server.pid);
+    const [pid] = listChildPids(server.pid);
     process.kill(pid, "SIGSTOP");
     await until("its end", () => isRunning(pid) ? undefined : true);
-    await until("another one", () => childrenOf(server.pid).length === 2 || undefined);
+    await until("another one", () => listChildPids(server.pid).length === 2 || undefined);
     await sessionsOfAll(server, 3).then((sessions) =>
       Promise.all(sessions.map((session) => session.close()))
     );
@@ -141,10 +137,10 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
     const server = await startWorkers(2, makeTempPath(), [], { TMPDIR });
     const [first] = readdirSync(TMPDIR);
     rmSync(TMPDIR, { recursive: true });
-    process.kill(childrenOf(server.pid)[0], "SIGKILL");
+    process.kill(listChildPids(server.pid)[0], "SIGKILL");
     await until(
       "the restart",
-      () => server.err.includes("is being restarted") && childrenOf(server.pid).length === 1,
+      () => server.err.includes("is being restarted") && listChildPids(server.pid).length === 1,
     );
     await until("the error", () => server.err.includes("The workers' socket is missing"));
     expect(server.err).toContain(`${first}/workers`);
@@ -163,7 +159,7 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
     const { port } = server;
     expect(readdirSync(ownTmpdir)).toHaveLength(1);
     for (let round = 0; round < 3; round++) {
-      const workers = childrenOf(server.pid);
+      const workers = listChildPids(server.pid);
       const sessions = await sessionsOfAll(server, 2);
       const acknowledged: string[] = [];
       const loads = sessions.map(async (session) => {
@@ -186,7 +182,7 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
         await session.close();
       }
     }
-    const workers = childrenOf(server.pid);
+    const workers = listChildPids(server.pid);
     expect(workers).toHaveLength(1);
     expect(await server.stop()).toMatchObject({ code: 0 });
     for (const pid of workers) expect(isRunning(pid)).toBe(false);
@@ -227,7 +223,7 @@ describe.skipIf(process.platform !== "linux")("three servers of two processes", 
 
   test("when the leader is killed, its clients continue on other servers and its workers end", async () => {
     const leader = await ensemble.settled();
-    const workers = childrenOf(leader.pid!);
+    const workers = listChildPids(leader.pid!);
     expect(workers).toHaveLength(1);
     const [, session] = await sessionsOfAll(leader, 2);
     await session.create("/survivor", ephemeral);
@@ -252,19 +248,19 @@ describe.skipIf(process.platform !== "linux")("three servers of two processes", 
     const own = process.env.TMPDIR = makeTempDir();
     await ensemble.start();
     for (const each of await sessionsOfAll(follower, 2)) await each.close();
-    const workers = childrenOf(follower.pid!);
+    const workers = listChildPids(follower.pid!);
     rmSync(join(own, readdirSync(own)[0]), { recursive: true });
     await leader.kill();
     await ensemble.settled();
     for (const each of await sessionsOfAll(follower, 2)) await each.close();
-    expect(childrenOf(follower.pid!)).toEqual(workers);
+    expect(listChildPids(follower.pid!)).toEqual(workers);
   });
 });
 
 test("SIGQUIT, SIGUSR1 and SIGUSR2 stop neither a server nor its workers, and each is logged once", async () => {
   const server = await startWorkers(2, makeTempPath());
   const sessions = await sessionsOfAll(server, 2);
-  const processes = [...childrenOf(server.pid), server.pid];
+  const processes = [...listChildPids(server.pid), server.pid];
   for (const signal of ["SIGQUIT", "SIGUSR1", "SIGUSR2"]) {
     for (const pid of processes) process.kill(pid, signal);
     await server.until(`${signal} in the log`, () => server.err.includes(signal));

@@ -8,6 +8,7 @@ import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { withEnsemble } from "../../kit/ensemble.ts";
+import { listChildPids } from "../../kit/process.ts";
 import { startServer } from "../../kit/server.ts";
 import { makeTempPath } from "../../kit/temporary.ts";
 import { makeHello, RawCrowd, writeKeyStore } from "../../kit/tls_crowd.ts";
@@ -37,14 +38,14 @@ async function startCrowd(port: number, maxVersion?: "TLSv1.2"): Promise<RawCrow
 }
 
 const settings = [
-  ["TLS 1.3", [], undefined],
-  ["TLS 1.2", [], "TLSv1.2"],
-  ...process.platform === "linux" ? [["workers", ["--workers", "2"], undefined] as const] : [],
+  ["TLS 1.3", 1, undefined],
+  ["TLS 1.2", 1, "TLSv1.2"],
+  ...process.platform === "linux" ? [["workers", 2, undefined] as const] : [],
 ] as const;
 
 test.each(settings)(
   "with %s and port unification, a session, a probe and SIGTERM come before a crowd",
-  async (_name, flags, maxVersion) => {
+  async (_name, processes, maxVersion) => {
     const httpsPort = await freePort();
     const cfg = {
       ...storesOf("ssl"),
@@ -55,8 +56,8 @@ test.each(settings)(
       "admin.serverAddress": "127.0.0.1",
       "admin.serverPort": String(httpsPort),
     };
-    const server = await startServer({ cfg, flags });
-    if (flags.length > 0) await until("the worker", () => server.err.includes("A worker serves"));
+    const server = await startServer({ cfg, flags: ["--workers", String(processes)] });
+    if (processes > 1) await until("the worker", () => server.err.includes("A worker serves"));
     const session = await WireSession.open(server);
     const crowd = await startCrowd(server.port, maxVersion);
     await session.exists("/");
@@ -64,9 +65,29 @@ test.each(settings)(
     expect(await ask(server.port, "ruok", maxVersion)).toBe("imok");
     expect((await server.stop()).code).toBe(0);
     await until("the end of all connections", () => crowd.closed === size);
-    expect(crowd.answered.size).toBeLessThan(size / 2);
+    // Only one process must leave most of its share unanswered. A worker is detached (setsid), so under load
+    // Linux can give it several times the CPU time of the main process and of this test.
+    const share = size / processes;
+    expect(size - crowd.answered.size).toBeGreaterThan(share / 2);
   },
 );
+
+test.skipIf(process.platform !== "linux")("a worker stops before it has answered its crowd", async () => {
+  const cfg = { ...storesOf("ssl"), "client.portUnification": "true" };
+  const server = await startServer({ cfg, flags: ["--workers", "2"] });
+  await until("the worker", () => server.err.includes("A worker serves"));
+  const [worker] = listChildPids(server.pid);
+  const [crowd, hello] = [await RawCrowd.open(server.port, size), await makeHello()];
+  // Only the worker answers, and it finds all its hellos at once.
+  server.signal("SIGSTOP");
+  process.kill(worker, "SIGSTOP");
+  crowd.send(hello);
+  process.kill(worker, "SIGCONT");
+  await until("the first answer", () => crowd.answered.size > 0);
+  await server.kill();
+  await until("the end of all connections", () => crowd.closed === size);
+  expect(crowd.answered.size).toBeLessThan(size / 4);
+});
 
 test("the ports between servers answer, and a write is committed, before a crowd of clients", async () => {
   const cfg = {

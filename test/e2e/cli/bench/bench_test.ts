@@ -4,9 +4,8 @@
  * tested in virtual time, in unit/cli/bench/.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
 import type { Report } from "../../../../cli/bench/report/report.ts";
-import { type RunningProcess, startProcess } from "../../../kit/process.ts";
+import { listChildPids, type RunningProcess, startProcess } from "../../../kit/process.ts";
 import { type RunningServer, startServer } from "../../../kit/server.ts";
 import { makeTempPath } from "../../../kit/temporary.ts";
 import { WireSession } from "../../../wire/session.ts";
@@ -145,8 +144,7 @@ describe("zoon bench", () => {
     async (mix) => {
       const run = startZoon(`bench -s ${hosts} --mix ${mix} --warmup 0 --duration 60s --ticks --workers 3`);
       await run.line(/"event":"tick"/);
-      const { pid } = run.child;
-      process.kill(parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")), "SIGKILL");
+      process.kill(listChildPids(run.pid)[0], "SIGKILL");
       expect((await run.ended).code).toBe(1);
       expect(run.err).toContain("a worker exited unexpectedly");
       expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
