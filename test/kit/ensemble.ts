@@ -20,7 +20,7 @@ import { buildApacheCommand, type Flavor } from "./server.ts";
 import { makeTempDir } from "./temporary.ts";
 import { until, untilMaxMs } from "./wait.ts";
 import { reportToWatchdog } from "./watchdog.ts";
-import { zoonBinary } from "./zoon.ts";
+import { patientMs, zoonBinary } from "./zoon.ts";
 import { superCfg } from "../interop/tree_dump.ts";
 
 /** Environment variable with the path of another Zoon than `dist/zoon`. */
@@ -34,7 +34,7 @@ export const testCfg = {
   tickTime: "500",
   initLimit: "20",
   syncLimit: "60",
-  silentLeaderMs: "30000",
+  silentLeaderMs: patientMs,
   preAllocSize: "64",
   maxSessionTimeout: "3600000",
   extendedTypesEnabled: "true",

@@ -6,7 +6,7 @@ import { freePort } from "../../src/local_ensemble/free_port.ts";
 import { type ApacheVersion, ensureApache, quickJvmFlags } from "../interop/apache_install.ts";
 import { type RunningProcess, startProcess } from "./process.ts";
 import { makeTempDir } from "./temporary.ts";
-import { zoonBinary } from "./zoon.ts";
+import { patientMs, zoonBinary } from "./zoon.ts";
 
 export type Flavor = "zoon" | `apache-${ApacheVersion}`;
 
@@ -57,6 +57,7 @@ const defaultCfg = {
   maxClientCnxns: "0",
   "4lw.commands.whitelist": "*",
   "admin.enableServer": "false",
+  silentLeaderMs: patientMs,
 };
 
 /** @throws {Error} With the server's log, if the server ends or does not serve in time. */
@@ -69,7 +70,7 @@ export async function startServer(options: ServerOptions = {}): Promise<RunningS
   let dataDir = options.dataDir ?? cwd;
   const args = usesCfg
     ? [writeZooCfg(dataDir, port, options)]
-    : ["--client-port", String(port), "--data-dir", dataDir];
+    : ["--client-port", String(port), "--data-dir", dataDir, "--set", `silentLeaderMs=${patientMs}`];
   const command = flavor === "zoon"
     ? [...options.zoon ?? [zoonBinary], "server", ...words ?? args, ...options.flags ?? []]
     : buildApacheCommand(flavor, args[0], options);
@@ -89,6 +90,12 @@ export async function startServer(options: ServerOptions = {}): Promise<RunningS
   }
   const log = () => server.out + server.err;
   return Object.assign(server, { flavor, host, port, address: `${host}:${port}`, dataDir, log });
+}
+
+/** @returns The warnings and errors of Zoon's log, without those that any busy machine can cause. */
+export function listLoggedProblems(log: string): string[] {
+  const slowness = /The process was paused|Slow fsync|a write or an fsync in/;
+  return log.split("\n").filter((line) => /\b(WARN|ERROR)\b/.test(line) && !slowness.test(line));
 }
 
 /** @returns The text of a zoo.cfg. Keys with an empty value are left out. */

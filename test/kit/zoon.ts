@@ -40,5 +40,8 @@ export function runZoon(words: Words, options: RunOptions = {}): Promise<Finishe
   return startZoon(words, options).ended;
 }
 
+/** A `silentLeaderMs` so long that a pause on a busy machine makes no server sick. */
+export const patientMs = "30000";
+
 /** Flags of `zoon ensemble` with which a slow leader keeps its leadership. */
-export const patientFlags = ["--set", "silentLeaderMs=0", "--set", "syncLimit=30"];
+export const patientFlags = ["--set", `silentLeaderMs=${patientMs}`, "--set", "syncLimit=30"];

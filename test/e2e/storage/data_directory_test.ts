@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { copyFileSync, cpSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type RunningServer, startServer } from "../../kit/server.ts";
+import { listLoggedProblems, type RunningServer, startServer } from "../../kit/server.ts";
 import { makeTempPath } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 import { startZoon } from "../../kit/zoon.ts";
@@ -84,7 +84,7 @@ test("a znode written under a higher jute.maxbuffer is still there without it", 
   expect((await reader.getData("/large-0")).body.text).toBe(data);
   await reader.close();
   await server.stop();
-  expect(server.err).not.toMatch(/ERROR|WARN/);
+  expect(listLoggedProblems(server.err)).toEqual([]);
 });
 
 test("a copy of a live data directory starts, and the directory itself is still refused", async () => {

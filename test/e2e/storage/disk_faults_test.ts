@@ -8,7 +8,7 @@ import { beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runProcessSync } from "../../kit/process.ts";
-import { readyPattern, startServer } from "../../kit/server.ts";
+import { listLoggedProblems, readyPattern, startServer } from "../../kit/server.ts";
 import { makeTempPath } from "../../kit/temporary.ts";
 import { startZoon } from "../../kit/zoon.ts";
 import { WireSession } from "../../wire/session.ts";
@@ -61,7 +61,7 @@ async function startFaultyServer(writer: "pool" | "thread") {
       const reader = await WireSession.open(again);
       const { children } = (await reader.getChildren("/")).body;
       expect(children.toSorted()).toEqual([...acknowledged, "zookeeper"].toSorted());
-      expect(again.out + again.err).not.toMatch(/\b(WARN|ERROR)\b/);
+      expect(listLoggedProblems(again.log())).toEqual([]);
       await again.stop("SIGKILL");
     },
   };

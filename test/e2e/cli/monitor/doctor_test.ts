@@ -236,16 +236,8 @@ test.skipIf(process.getuid?.() !== 0)(
 );
 
 test("nothing is found on a healthy server that answers all four-letter words", async () => {
-  const server = startZoon([
-    "server",
-    "--client-port",
-    "0",
-    "--data-dir",
-    makeTempPath(),
-    "--four-letter-words",
-    "*",
-  ]);
-  const [, address] = await server.line(/^ready standalone (\S+)/m);
+  const server = await startServer({ cfg: null, flags: ["--four-letter-words", "*"] });
+  const { address } = server;
   expect(await doctor("-s", address)).toEqual({ code: 0, findings: [] });
   await server.stop();
   expect((await doctor("-s", address)).code).toBe(2);

@@ -8,7 +8,7 @@ import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
 import { writeKeyStore } from "../../../kit/tls_crowd.ts";
 import { locateStore } from "../../../kit/tls_stores.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon } from "../../../kit/zoon.ts";
+import { patientMs, runZoon } from "../../../kit/zoon.ts";
 
 const refused = "answers, but does not accept the certificate of this check\n";
 const patient = ["--timeout", "60s"];
@@ -25,8 +25,7 @@ async function startSecureServer(
     dataDir: home,
     initLimit: "10",
     syncLimit: "5",
-    // On a busy machine, a short pause must not make the server sick.
-    silentLeaderMs: "30000",
+    silentLeaderMs: patientMs,
     standaloneEnabled: "false",
     quorumListenOnAllIPs: "true",
     "server.1": `${host}:${await freePort()}:${await freePort()}`,
