@@ -3,7 +3,7 @@ import { arch, cpus, loadavg, networkInterfaces, release, totalmem, type } from 
 import { basename } from "node:path";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
-import { readProcessStat, readSystemFile } from "../../src/io/process/system_file.ts";
+import { listChildPids, readProcessStat, readSystemFile } from "../../src/io/process/system_file.ts";
 import { findListener, listProcEntries, readProcLink } from "../lib/kit/process/port_owner.ts";
 import { formatVersion } from "../lib/kit/version.ts";
 import { listQuotas, listUsableCores, type QuotaUse, readIdleMs, watchQuotas } from "./cpu_limits.ts";
@@ -54,8 +54,7 @@ export async function findLocalProcesses(servers: readonly ServerAddress[]): Pro
     const owners = addresses.flatMap((address) => findListener(address, port).pid ?? []).map(findMainProcess);
     if (owners.length === 0 || !owners.every(isServerProcess)) return null;
     for (const pid of owners) {
-      const children = readSystemFile(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
-      for (const each of [pid, ...children]) pids.add(Number(each));
+      for (const each of [pid, ...listChildPids(pid)]) pids.add(each);
     }
   }
   return [...pids];

@@ -4,7 +4,6 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
-import { readSystemFile } from "../../src/io/process/system_file.ts";
 import { onCleanUp } from "./clean_up.ts";
 import { makeTempDir } from "./temporary.ts";
 import { until } from "./wait.ts";
@@ -78,11 +77,6 @@ export function runProcessSync(command: readonly string[], options: RunOptions =
   const err = (stderr ?? "") + (error?.message ?? "");
   startedByTest.getStore()?.push({ command, err });
   return checkResult(command, options, { code: toCode(status, signal), out: stdout ?? "", err });
-}
-
-/** @returns The ids of the processes that a process has started. Linux only. */
-export function listChildPids(pid: number): number[] {
-  return readSystemFile(`/proc/${pid}/task/${pid}/children`).split(" ").filter(Boolean).map(Number);
 }
 
 export class RunningProcess implements AsyncDisposable {

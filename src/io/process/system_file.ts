@@ -18,3 +18,8 @@ export function readProcessStat(pid: number): string[] {
   // Skip the command name, which is in parentheses and may contain any character.
   return stat === "" ? [] : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }
+
+/** @returns The ids of the children of a process; none on a system without /proc. */
+export function listChildPids(pid: number): number[] {
+  return readSystemFile(`/proc/${pid}/task/${pid}/children`).split(" ").filter(Boolean).map(Number);
+}

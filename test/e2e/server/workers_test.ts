@@ -5,8 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { readProcessStat } from "../../../src/io/process/system_file.ts";
-import { listChildPids } from "../../kit/process.ts";
+import { listChildPids, readProcessStat } from "../../../src/io/process/system_file.ts";
 import { readyPattern, type RunningServer, startServer } from "../../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";

@@ -5,7 +5,8 @@
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import type { Report } from "../../../../cli/bench/report/report.ts";
-import { listChildPids, type RunningProcess, startProcess } from "../../../kit/process.ts";
+import { listChildPids } from "../../../../src/io/process/system_file.ts";
+import { type RunningProcess, startProcess } from "../../../kit/process.ts";
 import { type RunningServer, startServer } from "../../../kit/server.ts";
 import { makeTempPath } from "../../../kit/temporary.ts";
 import { WireSession } from "../../../wire/session.ts";
