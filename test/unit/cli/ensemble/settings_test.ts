@@ -29,11 +29,18 @@ describe("parseSettings()", () => {
     "-Dzookeeper.ssl.keyStore.password=s3cret",
     "ssl.keyStore.password:s3cret",
     "superDigest s3cret",
-    "clientPort=2181 ssl.keyStore.password=s3cret",
   ])(
     "does not repeat %s",
-    (text) => expect(() => parseSettings({ set: [text] })).toThrow(/^--set \*\*\*(?!.*s3cret)/),
+    (text) =>
+      expect(() => parseSettings({ set: [text] })).toThrow(
+        /^--set \*\*\* must be a key and a value(?!.*s3cret)/,
+      ),
   );
+
+  test("does not repeat a secret behind a key that the command sets itself", () => {
+    expect(() => parseSettings({ set: ["clientPort=2181 ssl.keyStore.password=s3cret"] }))
+      .toThrow(/^--set \*\*\*: "zoon ensemble" sets clientPort itself(?!.*s3cret)/);
+  });
 });
 
 describe("checkSettings()", () => {
