@@ -3,8 +3,7 @@
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { startProcess } from "../kit/process.ts";
-import type { Flavor, RunningServer } from "../kit/server.ts";
-import { until } from "../kit/wait.ts";
+import { type Flavor, type RunningServer, waitForWorkers } from "../kit/server.ts";
 import { environment, startPrepared } from "./settings.ts";
 import { buildHere } from "../../packaging/executable/build.ts";
 import { flavors } from "../interop/target.ts";
@@ -51,11 +50,6 @@ if (wanted !== undefined && !flavors.includes(wanted as Flavor)) {
 if (values.server !== undefined && values.apache !== undefined) refuse("Give --server or --apache, not both");
 if (values.workers !== undefined && (wanted ?? "zoon") !== "zoon") refuse("Only Zoon has --workers");
 
-/** Waits until all workers serve clients. */
-async function workersServe({ log }: RunningServer, count: number): Promise<void> {
-  await until("the workers to serve", () => log().split("A worker serves").length > count);
-}
-
 let server: RunningServer | undefined;
 const env: Record<string, string> = {};
 if (values.server !== undefined) {
@@ -69,7 +63,7 @@ if (values.server !== undefined) {
     const flags = values.workers === undefined ? [] : ["--workers", values.workers];
     server = await startPrepared(flavor, { flags });
     if (flags.length > 0) {
-      await workersServe(server, Number(values.workers) - 1);
+      await waitForWorkers(server, Number(values.workers) - 1);
       env[environment.process] = "1";
     }
   } catch (error) {

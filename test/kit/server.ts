@@ -6,6 +6,7 @@ import { freePort } from "../../src/local_ensemble/free_port.ts";
 import { type ApacheVersion, ensureApache, quickJvmFlags } from "../interop/apache_install.ts";
 import { type RunningProcess, startProcess } from "./process.ts";
 import { makeTempDir } from "./temporary.ts";
+import { until } from "./wait.ts";
 import { patientMs, zoonBinary } from "./zoon.ts";
 
 export type Flavor = "zoon" | `apache-${ApacheVersion}`;
@@ -90,6 +91,11 @@ export async function startServer(options: ServerOptions = {}): Promise<RunningS
   }
   const log = () => server.out + server.err;
   return Object.assign(server, { flavor, host, port, address: `${host}:${port}`, dataDir, log });
+}
+
+/** Waits until `count` workers have begun to serve. A worker that replaces another counts, too. */
+export async function waitForWorkers(server: RunningProcess, count: number): Promise<void> {
+  await until(`${count} workers`, () => server.err.split("A worker serves").length > count);
 }
 
 /** @returns The warnings and errors of Zoon's log, without those that any busy machine can cause. */

@@ -6,7 +6,7 @@ import { connect } from "../../../mod.ts";
 import { listChildPids } from "../../../src/io/process/system_file.ts";
 import { enterNamespace, unshare } from "../../kit/namespaces.ts";
 import { runProcess, runProcessSync } from "../../kit/process.ts";
-import { type RunningServer, type ServerOptions, startServer } from "../../kit/server.ts";
+import { type RunningServer, type ServerOptions, startServer, waitForWorkers } from "../../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
 import { TerminalRun } from "../../kit/terminal.ts";
 import { writeKeyStore } from "../../kit/tls_crowd.ts";
@@ -88,12 +88,12 @@ describe.skipIf(!isLinux)("the executable", () => {
   ])("cannot start a worker while %s: the server tries again", async (_name, reason, hinder) => {
     const zoon = install();
     const server = await startServer({ cfg: null, zoon: [zoon], flags: ["--workers", "2"] });
-    await logs(server, /A worker serves/);
+    await waitForWorkers(server, 1);
     const allow = hinder(zoon, server.pid);
     killWorker(server);
     await logs(server, reason);
     allow();
-    await logs(server, /A worker serves[^]*A worker serves/);
+    await waitForWorkers(server, 2);
     await expectCleanStop(server);
   });
 });
@@ -106,12 +106,12 @@ test.skipIf(!isLinux)("a worker that restarts while the key store is missing is 
     "ssl.trustStore.location": store,
   };
   const server = await startServer({ cfg, flags: ["--workers", "2"] });
-  await logs(server, /A worker serves/);
+  await waitForWorkers(server, 1);
   renameSync(store, `${store}.old`);
   killWorker(server);
   await logs(server, /A worker is stopping because it cannot continue .*there is no such file/);
   renameSync(`${store}.old`, store);
-  await logs(server, /A worker serves[^]*A worker serves/);
+  await waitForWorkers(server, 2);
   await expectCleanStop(server);
 });
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { listChildPids, readProcessStat } from "../../../src/io/process/system_file.ts";
-import { readyPattern, type RunningServer, startServer } from "../../kit/server.ts";
+import { readyPattern, type RunningServer, startServer, waitForWorkers } from "../../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 import { startZoon } from "../../kit/zoon.ts";
@@ -37,13 +37,8 @@ async function startWorkers(
     dataDir,
     flags: ["--workers", String(count), ...words, ...flags],
   });
-  await workersServe(server, count - 1);
+  await waitForWorkers(server, count - 1);
   return server;
-}
-
-/** @returns How many workers have started to serve since the start. */
-async function workersServe(server: RunningServer, count: number): Promise<void> {
-  await until(`${count} workers`, () => server.err.split("A worker serves").length > count || undefined);
 }
 
 /** Sessions of each process, by its number. */
@@ -144,7 +139,7 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
     await until("the error", () => server.err.includes("The workers' socket is missing"));
     expect(server.err).toContain(`${first}/workers`);
     mkdirSync(TMPDIR);
-    await workersServe(server, 2);
+    await waitForWorkers(server, 2);
     expect(await server.stop()).toMatchObject({ code: 0 });
     expect(readdirSync(TMPDIR)).toEqual([]);
   });

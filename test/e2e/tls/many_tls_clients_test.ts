@@ -8,6 +8,7 @@ import { text } from "node:stream/consumers";
 import { connect as dialSecurely } from "node:tls";
 import { connect, type ZooKeeper } from "../../../mod.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
+import { waitForWorkers } from "../../kit/server.ts";
 import { makeTempPath } from "../../kit/temporary.ts";
 import { until } from "../../kit/wait.ts";
 import { startZoon } from "../../kit/zoon.ts";
@@ -83,7 +84,7 @@ test.skipIf(process.platform !== "linux")(
   "workers serve clients on a port that requires TLS, without another",
   async () => {
     const { server, port } = await startSecure(["--workers", "3"]);
-    await until("two workers", () => server.err.split("A worker serves").length > 2 || undefined);
+    await waitForWorkers(server, 2);
     const processes = new Set<bigint>();
     await until("a session with each process", async () => {
       await using zk = await connect(`localhost:${port}`, { tls });
@@ -96,7 +97,7 @@ test.skipIf(process.platform !== "linux")(
 
 test.skipIf(process.platform !== "linux")("mntr counts the handshakes that fail at workers", async () => {
   const { server, port } = await startSecure(["--workers", "3", "--four-letter-words", "mntr"]);
-  await until("two workers", () => server.err.split("A worker serves").length > 2 || undefined);
+  await waitForWorkers(server, 2);
   for (let count = 0; count < 30; count++) {
     const plain = dial(port, "127.0.0.1", () => plain.write("ruok"));
     await new Promise((resolve) => plain.on("error", () => {}).on("close", resolve).resume());

@@ -9,7 +9,7 @@ import { connect as connectTls } from "node:tls";
 import { listChildPids } from "../../../src/io/process/system_file.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { withEnsemble } from "../../kit/ensemble.ts";
-import { startServer } from "../../kit/server.ts";
+import { startServer, waitForWorkers } from "../../kit/server.ts";
 import { makeTempPath } from "../../kit/temporary.ts";
 import { makeHello, RawCrowd, writeKeyStore } from "../../kit/tls_crowd.ts";
 import { until } from "../../kit/wait.ts";
@@ -57,7 +57,7 @@ test.each(settings)(
       "admin.serverPort": String(httpsPort),
     };
     const server = await startServer({ cfg, flags: ["--workers", String(processes)] });
-    if (processes > 1) await until("the worker", () => server.err.includes("A worker serves"));
+    await waitForWorkers(server, processes - 1);
     const session = await WireSession.open(server);
     const crowd = await startCrowd(server.port, maxVersion);
     await session.exists("/");
@@ -75,7 +75,7 @@ test.each(settings)(
 test.skipIf(process.platform !== "linux")("a worker stops before it has answered its crowd", async () => {
   const cfg = { ...storesOf("ssl"), "client.portUnification": "true" };
   const server = await startServer({ cfg, flags: ["--workers", "2"] });
-  await until("the worker", () => server.err.includes("A worker serves"));
+  await waitForWorkers(server, 1);
   const [worker] = listChildPids(server.pid);
   const [crowd, hello] = [await RawCrowd.open(server.port, size), await makeHello()];
   // Only the worker answers, and it finds all its hellos at once.

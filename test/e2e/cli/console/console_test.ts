@@ -9,6 +9,7 @@ import { hex } from "../../../../cli/lib/kit/text/hex.ts";
 import { computeDigestId } from "../../../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../../../src/io/system_hasher.ts";
 import type { RunningProcess } from "../../../kit/process.ts";
+import { waitForWorkers } from "../../../kit/server.ts";
 import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
 import { patientFlags, startZoon } from "../../../kit/zoon.ts";
 import { Browser, chromium } from "./browser.ts";
@@ -440,7 +441,7 @@ describe("over HTTP", () => {
     const server = startZoon(["server", ...flags]);
     const [, address] = await server.line(/^ready \S+ (\S+)/);
     const url = await until("the console", () => /Console open address=(http:\S+)\//.exec(server.err)?.[1]);
-    await until("the worker", () => server.err.includes("A worker serves"));
+    await waitForWorkers(server, 1);
     // The kernel chooses the process for each client.
     const clients = await Promise.all(Array.from({ length: 20 }, () => connect(address)));
     await Promise.all(clients.map((client) => client.getData("/", { watch: () => {} })));
