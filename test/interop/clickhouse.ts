@@ -42,7 +42,7 @@ abstract class ClickHouse {
 }
 
 /**
- * ClickHouse 26.11 inside a Python process. It has the client of its time for ZooKeeper, but no replication.
+ * ClickHouse 26.12 inside a Python process. It has the client of its time for ZooKeeper, but no replication.
  */
 export class EmbeddedClickHouse extends ClickHouse {
   #queries = 0;

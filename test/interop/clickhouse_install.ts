@@ -2,13 +2,13 @@
 import { ensureCached, runApt, runPip, unpackDebianPackages } from "./install.ts";
 
 /**
- * @returns The folder that Python's path needs for ClickHouse 26.11, which runs inside Python. It has no
+ * @returns The folder that Python's path needs for ClickHouse 26.12, which runs inside Python. It has no
  *   server: no replication.
  */
 export function ensureEmbeddedClickHouse(): string {
   return ensureCached(
-    "chdb-core-26.11.1",
-    (directory) => runPip("install", "--no-deps", "--target", directory, "chdb-core==26.11.1"),
+    "chdb-core-26.12.0",
+    (directory) => runPip("install", "--no-deps", "--target", directory, "chdb-core==26.12.0"),
   );
 }
 

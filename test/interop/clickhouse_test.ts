@@ -35,7 +35,7 @@ async function withoutLeader(during: () => Promise<void>): Promise<void> {
   leader = await ensemble.start(leader.id);
 }
 
-test("tables of ClickHouse 26.11 outlive a leader, and so does what kazoo writes meanwhile", async () => {
+test("tables of ClickHouse 26.12 outlive a leader, and so does what kazoo writes meanwhile", async () => {
   using load = await StockLoad.start(ensemble.connectString);
   await using house = new EmbeddedClickHouse(ensemble.connectString);
   await house.query("CREATE TABLE pairs (k Int32, v String) ENGINE = KeeperMap('/pairs') PRIMARY KEY k");
@@ -73,7 +73,7 @@ test(
 );
 
 test.if(target === "zoon")(
-  "ClickHouse 26.11 finds out what the servers can do, and has transactions and unique keys, which ZooKeeper cannot offer",
+  "ClickHouse 26.12 finds out what the servers can do, and has transactions and unique keys, which ZooKeeper cannot offer",
   async () => {
     await using house = new EmbeddedClickHouse(
       ensemble.connectString,
@@ -88,9 +88,11 @@ test.if(target === "zoon")(
         ([, name, state]) => [name, state],
       ),
     );
-    expect(features.map(([name, isOn]) => [name, isOn === "1" ? "enabled" : "disabled"])).toEqual(
-      Array.from(logged, ([name, state]) => [name.toLowerCase(), state]),
-    );
+    expect(Array.from(logged, ([name, state]) => [name.toLowerCase(), state])).toEqual([
+      ...features.map(([name, isOn]) => [name, isOn === "1" ? "enabled" : "disabled"]),
+      // Zoon lacks this feature of ClickHouse Keeper.
+      ["pipelined_requests", "disabled"],
+    ]);
     const tooLarge = "INSERT INTO pairs SELECT 1, concat(repeat('a', 900000), repeat('b', 200000))";
     await expectFailure(house.query(tooLarge), "Coordination error: Bad arguments");
     expect(await house.query("SELECT count() FROM pairs")).toBe("0\n");
@@ -113,7 +115,7 @@ test.if(target === "zoon")(
 );
 
 test(
-  "ClickHouse 26.11 reads more at once than a request or a reply may have, and keeps its session",
+  "ClickHouse 26.12 reads more at once than a request or a reply may have, and keeps its session",
   async () => {
     await using house = new EmbeddedClickHouse(ensemble.connectString);
     await house.query("SET max_threads = 1");

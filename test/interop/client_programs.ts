@@ -39,8 +39,10 @@ export function ensureCurator(): string {
   return [...jars, ensureApache("3.8").classpath].join(delimiter);
 }
 
-/** Java's text is UTF-8, whatever the locale says. */
-const utf8 = "-Dfile.encoding=UTF-8";
+/** Java prints UTF-8, whatever the locale says. */
+const utf8 = ["-Dstdout.encoding=UTF-8", "-Dstderr.encoding=UTF-8"];
+/** Without it, Java warns on stderr of Netty's use of `sun.misc.Unsafe`. */
+const allowUnsafe = "--sun-misc-unsafe-memory-access=allow";
 
 /**
  * Compiles a program of test/interop/java, once for all tests.
@@ -60,7 +62,7 @@ export function javaProgram(
     const flags = [...quickJvmFlags.map((flag) => `-J${flag}`), "-encoding", "UTF-8", "-d", directory];
     runProcessSync(["javac", ...flags, "-cp", classpath, ...sources], { mustSucceed: true });
   });
-  return ["java", ...jvmFlags, utf8, "-cp", [classes, runsWith].join(delimiter), mainClass];
+  return ["java", ...jvmFlags, ...utf8, "-cp", [classes, runsWith].join(delimiter), mainClass];
 }
 
 /** Builds test/interop/go, once for all tests. @returns Its command. */
@@ -97,7 +99,8 @@ export function apacheProgram(version: ApacheVersion, mainClass: string, ...args
   const silence = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off";
   // JLine treats a script as typed: it drops backslashes, and prints prompts that a watch event can split.
   const jars = ensureApache(version).classpath.split(delimiter).filter((jar) => !jar.includes("jline"));
-  return ["java", silence, ...quickJvmFlags, utf8, "-cp", jars.join(delimiter), mainClass, ...args];
+  const flags = [silence, ...quickJvmFlags, allowUnsafe, ...utf8];
+  return ["java", ...flags, "-cp", jars.join(delimiter), mainClass, ...args];
 }
 
 const tlsEnv = { CLIENT_CA: locateStore("ca.pem"), CLIENT_IDENTITY: locateStore("client.pem") };

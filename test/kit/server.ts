@@ -1,5 +1,6 @@
 /** Starts a real server, Zoon's or Apache's. Both read a generated zoo.cfg, so a test can run on either. */
 import { mkdirSync, writeFileSync } from "node:fs";
+import { machine } from "node:os";
 import { join } from "node:path";
 import { fourLetterWord } from "../../src/local_ensemble/four_letter_word.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
@@ -122,6 +123,8 @@ export function buildApacheCommand(
     "java.net.preferIPv4Stack": "true",
     // Without it, the digests of paths depend on the locale (DigestCalculator).
     "file.encoding": "UTF-8",
+    // Debian's snappy has its library there, and only Debian's own Java looks there by itself.
+    "java.library.path": `/usr/lib/${machine()}-linux-gnu/jni`,
     // JMX is of no use here and slows the start.
     "zookeeper.jmx.log4j.disable": "true",
     "org.slf4j.simpleLogger.showDateTime": "true",
