@@ -141,12 +141,12 @@ export const naivePlays: Readonly<
   "believes-its-flag": {
     make: naive((zk) => new Believed(zk, () => true)),
     breaks: "Exclusion",
-    seed: 12,
+    seed: 11,
   },
   "believes-until-expired": {
     make: naive((zk) => new Believed(zk, ({ state }) => state !== "expired")),
     breaks: "Exclusion",
-    seed: 40,
+    seed: 154,
   },
   "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 4 },
   "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 83 },
