@@ -200,12 +200,10 @@ class Run {
       : { passed: 0, skipped: 0, failures: [describeEnd(`It ended with code ${code} and no report`, lines)] };
     tally.failures.unshift(
       ...progress.hung.map((file) => `${file} did not end within ${timeoutMs / 1000} s, and was killed`),
-      // The report lacks these, such as an error while a file loads.
-      ...lines.join("\n").match(/^# Unhandled error between tests\n-{31}\n.*?\n-{31}$/gms) ?? [],
     );
-    if (tally.failures.length === 0 && code !== 0) {
-      tally.failures.push(describeEnd(`It ended with code ${code}`, lines));
-    }
+    if (tally.failures.length > 0) return tally;
+    if (code !== 0) tally.failures.push(describeEnd(`It ended with code ${code}`, lines));
+    else if (tally.passed + tally.skipped === 0) tally.failures.push(describeEnd("It has no tests", lines));
     return tally;
   }
 

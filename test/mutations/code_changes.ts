@@ -1,7 +1,6 @@
 /** Finds the places for mechanical mutants, with TypeScript's parser. */
-import * as ts from "typescript/unstable/ast";
-import { API } from "typescript/unstable/async";
-import { createVirtualFileSystem } from "typescript/unstable/fs";
+import * as ts from "typescript/ast";
+import { API } from "typescript/async";
 
 export const kinds = ["negated", "dropped", "guard", "clause", "boundary", "ignored"] as const;
 
@@ -24,17 +23,11 @@ export interface CodeChange {
 
 /** @returns The changes for each source. A change precedes those that lie within it. */
 export async function findChanges(sources: readonly string[]): Promise<CodeChange[][]> {
-  const project = "/sources/tsconfig.json";
-  const files = Object.fromEntries(sources.map((source, at) => [`/sources/${at}.ts`, source]));
-  const config = JSON.stringify({ compilerOptions: { noLib: true, noResolve: true, types: [] } });
-  const api = new API({ cwd: "/", fs: createVirtualFileSystem({ ...files, [project]: config }) });
-  try {
-    const [{ program }] = (await api.updateSnapshot({ openProjects: [project] })).getProjects();
-    const trees = await Promise.all(Object.keys(files).map((file) => program.getSourceFile(file)));
-    return trees.map((tree) => collectChanges(tree!, []));
-  } finally {
-    await api.close();
-  }
+  await using api = new API({ cwd: "/" });
+  return await Promise.all(sources.map(async (source, at) => {
+    await using parsed = await api.createSourceFile(`/sources/${at}.ts`, source);
+    return collectChanges(parsed.sourceFile, []);
+  }));
 }
 
 /** Statements that only log, count or assert change no result. */

@@ -1,7 +1,7 @@
 /** Asks the type checker which fields of `ServerConfig` are read. A search by name finds their namesakes. */
 import { join } from "node:path";
-import * as ts from "typescript/unstable/ast";
-import { API, type Checker, type Symbol, type Type } from "typescript/unstable/async";
+import * as ts from "typescript/ast";
+import { API, type Checker, type Symbol, type Type } from "typescript/async";
 import { root } from "../../../packaging/repository.ts";
 
 export interface ConfigField {
@@ -24,34 +24,30 @@ const listDeclarations = (symbol?: Symbol) =>
   symbol?.declarations.map(({ path, index }) => `${path}:${index}`) ?? [];
 
 export async function listConfigFields(): Promise<ConfigField[]> {
-  const api = new API({ cwd: root });
-  try {
-    const snapshot = await api.updateSnapshot({ openProjects: [join(root, "tsconfig.json")] });
-    const [{ program, checker }] = snapshot.getProjects();
-    const module = await checker.getSymbolAtLocation(
-      (await program.getSourceFile(join(root, "src/config/server_config.ts")))!,
-    );
-    const config = await checker.getMemberInModuleExports(module!, "ServerConfig");
-    const fields = await listFields(checker, await checker.getDeclaredTypeOfSymbol(config!), "");
-    const names = new Set(fields.map(([, { name }]) => name));
-    const reads = new Set<string>();
-    for (const file of await program.getSourceFileNames()) {
-      if (!isProduct(file) || isConfig(file)) continue;
-      for (const [owner, name] of findReads((await program.getSourceFile(file))!, names, [])) {
-        const type = await checker.getNonNullableType((await checker.getTypeAtLocation(owner))!);
-        const field = await checker.getPropertyOfType(type!, name);
-        for (const each of listDeclarations(field)) reads.add(each);
-        for (const { path } of field?.declarations ?? []) reads.add(`${path.slice(root.length + 1)}:${name}`);
-      }
+  await using api = new API({ cwd: root });
+  const snapshot = await api.createSnapshot({ openProjects: [join(root, "tsconfig.json")] });
+  const [{ program, checker }] = snapshot.getProjects();
+  const module = await checker.getSymbolAtLocation(
+    (await program.getSourceFile(join(root, "src/config/server_config.ts")))!,
+  );
+  const config = await checker.getMemberInModuleExports(module!, "ServerConfig");
+  const fields = await listFields(checker, await checker.getDeclaredTypeOfSymbol(config!), "");
+  const names = new Set(fields.map(([, { name }]) => name));
+  const reads = new Set<string>();
+  for (const file of await program.getSourceFileNames()) {
+    if (!isProduct(file) || isConfig(file)) continue;
+    for (const [owner, name] of findReads((await program.getSourceFile(file))!, names, [])) {
+      const type = await checker.getNonNullableType((await checker.getTypeAtLocation(owner))!);
+      const field = await checker.getPropertyOfType(type!, name);
+      for (const each of listDeclarations(field)) reads.add(each);
+      for (const { path } of field?.declarations ?? []) reads.add(`${path.slice(root.length + 1)}:${name}`);
     }
-    return fields.map(([path, field]) => ({
-      path,
-      isRead: [...listDeclarations(field), `${passedTo[path.replace(/\.\w+$/, "")]}:${field.name}`]
-        .some((each) => reads.has(each)),
-    }));
-  } finally {
-    await api.close();
   }
+  return fields.map(([path, field]) => ({
+    path,
+    isRead: [...listDeclarations(field), `${passedTo[path.replace(/\.\w+$/, "")]}:${field.name}`]
+      .some((each) => reads.has(each)),
+  }));
 }
 
 /** @returns The fields that `src/config/` declares for a type, and for the types of these fields. */

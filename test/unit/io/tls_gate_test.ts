@@ -395,7 +395,7 @@ describe("a port with TLS", () => {
 
   test("speaks the configured versions only", async () => {
     const { port } = await serveEcho(configOf({ versions: ["TLSv1.3"] }));
-    const oldest = { ...client, maxVersion: 0x303 } as Bun.TLSOptions;
+    const oldest = { ...client, maxVersion: "TLSv1.2" } as const;
     expect(await exchange(port, "hello", oldest)).toBe("");
     expect(await exchange(port, "hello", client)).toBe("hello");
   });

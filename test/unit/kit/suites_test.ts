@@ -69,7 +69,7 @@ describe("a run with bad files", () => {
 
   test("names a file that ends its process, and the error of a file that does not load", () => {
     expect(result.failures).toContain("exiting_test.ts: (worker crashed)");
-    expect(result.failures).toContain("error: cannot load");
+    expect(result.failures).toContain("Error: cannot load");
   });
 
   test("fails the skipped tests that are not on the list", () => {
@@ -88,12 +88,12 @@ test("outside CI a test may be skipped", async () => {
 });
 
 test.each([
-  ["has no tests", "", "Ran 0 tests"],
+  ["has no tests", "", "It has no tests"],
   ["exits with code 0", `${passing} test("exits", () => process.exit(0));`, "and no report"],
   [
     "leaves a rejected promise",
     `${passing} afterAll(() => { Promise.reject(new Error("late")); return Bun.sleep(1); });`,
-    "error: late",
+    "Error: late",
   ],
 ])("a suite fails if its only file %s", async (_, only, problem) => {
   expect(await runTests({ only })).toMatchObject({ code: 1, failures: expect.stringContaining(problem) });

@@ -92,8 +92,6 @@ async function parseSpan(text: string, nowMs: number): Promise<number | null> {
   const end = new Date(toClock(found.start).toString());
   // A year in the text, as in "2 hours before 1 Dec 2026", makes it a clock time.
   if (!isSpan || !(end.getFullYear() < start.getFullYear() + 200)) return null;
-  // A month before 31 March is the end of February, and not 3 March.
-  if (!found.start.isCertain("day") && end.getDate() < start.getDate()) end.setDate(0);
   return start.getTime() - end.getTime();
 }
 

@@ -1,6 +1,6 @@
 /** The flags of `lock`, `elect`, `barrier`, `watch` and `discover` that take a time, in virtual time. */
 import { expect, jest, spyOn, test } from "bun:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import timers, { setImmediate as nextTurn } from "node:timers/promises";
 import { loadCommands } from "../../../../cli/command_table.ts";
 import * as sessions from "../../../../cli/lib/connect/client_session.ts";
 import * as commands from "../../../../cli/lib/user_command/child_command.ts";
@@ -41,6 +41,10 @@ test.each([
     jest.useRealTimers();
     process.exitCode = 0;
   });
+  // Bun's fake timers leave this module real.
+  mocks.use(
+    spyOn(timers, "setTimeout").mockImplementation((ms) => new Promise((end) => setTimeout(end, ms))),
+  );
   const printed = mocks.use(collectPrinted());
   mocks.use(spyOn(HeldRun.prototype, "withSession").mockImplementation((work) => work(zk)));
   mocks.use(spyOn(sessions, "openSessionFromFlags").mockResolvedValue(zk));
