@@ -20,6 +20,7 @@ const problems: Readonly<Record<string, string>> = {
     "reset the connection: it has too many connections (see its log), or this is not its client port",
   ERR_SSL_WRONG_VERSION_NUMBER: "does not speak TLS at this port",
   CERT_HAS_EXPIRED: "its certificate has expired",
+  CERT_NOT_YET_VALID: "its certificate is not yet valid",
   DEPTH_ZERO_SELF_SIGNED_CERT: untrusted,
   SELF_SIGNED_CERT_IN_CHAIN: untrusted,
   UNABLE_TO_GET_ISSUER_CERT: untrusted,

@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { connect, isIP, type LookupFunction, type Socket as NodeSocket } from "node:net";
-import type { TLSSocket } from "node:tls";
+import type { PeerCertificate, TLSSocket } from "node:tls";
 import type { ClientNetwork } from "../../client/environment.ts";
 import type { TlsOptions } from "../../client/types.ts";
 import { isSameBytes } from "../../base/bytes.ts";
@@ -148,15 +148,24 @@ function tidyPemIfString<Pem>(pem: Pem): Pem | string {
 function findTrustProblem(socket: TLSSocket, anchors: readonly string[], host: string): Error | undefined {
   if (socket.authorized) return undefined;
   const certificate = socket.getPeerCertificate();
-  const code = String(socket.authorizationError);
-  const now = clock.wallMs();
-  const isKnown = code === "UNABLE_TO_GET_ISSUER_CERT_LOCALLY" &&
-    Date.parse(certificate.valid_from) <= now && now < Date.parse(certificate.valid_to) &&
-    anchors.flatMap(parsePemBlocks).some(({ der }) => isSameBytes(der, certificate.raw));
+  const isAnchor = anchors.flatMap(parsePemBlocks).some(({ der }) => isSameBytes(der, certificate.raw));
+  const code = isAnchor ? findDateFault(certificate) : String(socket.authorizationError);
   return tlsModule().checkServerIdentity(host, certificate) ??
-    (isKnown
+    (code === null
       ? undefined
       : Object.assign(new Error(`the server's certificate is not trusted: ${code}`), { code }));
+}
+
+/**
+ * Checks the dates of a server's certificate that is itself a trust anchor. Deno has one error code for all
+ * faults of such a certificate, and does not show its key usage.
+ *
+ * @returns Node's code for the fault; null if there is none.
+ */
+function findDateFault(certificate: PeerCertificate): string | null {
+  const nowMs = clock.wallMs();
+  if (nowMs < Date.parse(certificate.valid_from)) return "CERT_NOT_YET_VALID";
+  return nowMs < Date.parse(certificate.valid_to) ? null : "CERT_HAS_EXPIRED";
 }
 
 function getErrorMessage(error: unknown): string {
