@@ -16,46 +16,59 @@ export interface Part {
 }
 
 /**
- * The libraries in Bun: name, licence, source, and the key of its version in `process.versions`. Their
- * notices are in runtime_licenses/. At an upgrade of Bun, compare both with
+ * The works in Bun: name, licence, source, and the key of its version in `process.versions`. Many are not
+ * linked: Bun has code that is derived from them, which needs their notice, but has no version. The notices
+ * are in runtime_licenses/. At an upgrade of Bun, compare both with
  * node_modules/bun-types/docs/project/license.mdx.
  */
-const linkedByBun = [
+const partsOfBun = [
   ["JavaScriptCore", "LGPL-2.0-or-later AND BSD-2-Clause", "oven-sh/WebKit", "webkit"],
   ["TinyCC", "LGPL-2.1-or-later", "oven-sh/tinycc", "tinycc"],
   ["BoringSSL", "Apache-2.0 AND OpenSSL AND ISC", "oven-sh/boringssl", "boringssl"],
   ["Brotli", "MIT", "google/brotli"],
-  ["c-ares", "MIT", "c-ares/c-ares", "ares"],
+  ["c-ares", "MIT", "c-ares/c-ares"],
   ["esbuild", "MIT", "evanw/esbuild"],
   ["HdrHistogram_c", "CC0-1.0", "HdrHistogram/HdrHistogram_c"],
   ["Highway", "Apache-2.0", "google/highway"],
   ["ICU", "Unicode-3.0", "unicode-org/icu", "icu"],
-  ["libarchive", "BSD-2-Clause", "libarchive/libarchive", "libarchive"],
+  ["libarchive", "BSD-2-Clause", "libarchive/libarchive"],
   ["libbase64", "BSD-2-Clause", "aklomp/base64"],
-  ["libdeflate", "MIT", "ebiggers/libdeflate", "libdeflate"],
+  ["libdeflate", "MIT", "ebiggers/libdeflate"],
   ["libjpeg-turbo", "IJG AND BSD-3-Clause AND Zlib", "libjpeg-turbo/libjpeg-turbo"],
   ["libspng", "BSD-2-Clause AND libpng-2.0", "randy408/libspng"],
-  ["libuv", "MIT", "libuv/libuv", "uv"],
+  ["libuv", "MIT", "libuv/libuv"],
   ["libwebp", "BSD-3-Clause", "webmproject/libwebp"],
   ["Lightning CSS", "MPL-2.0", "parcel-bundler/lightningcss"],
-  ["llhttp", "MIT", "nodejs/llhttp", "llhttp"],
+  ["llhttp", "MIT", "nodejs/llhttp"],
   ["lol-html", "BSD-3-Clause", "cloudflare/lol-html", "lolhtml"],
-  ["ls-hpack", "MIT", "litespeedtech/ls-hpack", "lshpack"],
+  ["ls-hpack", "MIT", "litespeedtech/ls-hpack"],
   ["ls-qpack", "MIT", "litespeedtech/ls-qpack"],
   ["lsquic", "MIT AND BSD-3-Clause", "litespeedtech/lsquic"],
-  ["mimalloc", "MIT", "microsoft/mimalloc", "mimalloc"],
-  ["picohttpparser", "MIT", "h2o/picohttpparser", "picohttpparser"],
+  ["mimalloc", "MIT", "microsoft/mimalloc"],
+  ["Node.js", "MIT", "nodejs/node"],
+  ["picohttpparser", "MIT", "h2o/picohttpparser"],
+  ["rcedit", "MIT", "electron/rcedit"],
+  ["Servo", "MPL-2.0", "servo/servo"],
   ["simdutf", "Apache-2.0", "simdutf/simdutf"],
   ["SQLite", "blessing", "sqlite/sqlite", "sqlite"],
+  ["stb_image", "MIT", "nothings/stb"],
+  ["TigerBeetle", "Apache-2.0", "tigerbeetle/tigerbeetle"],
   ["uSockets", "Apache-2.0", "uNetworking/uSockets", "usockets"],
-  ["uWebSockets", "Apache-2.0", "uNetworking/uWebSockets", "uwebsockets"],
+  ["uWebSockets", "Apache-2.0", "uNetworking/uWebSockets"],
   ["xxHash", "BSD-2-Clause", "Cyan4973/xxHash"],
-  ["zlib-ng", "Zlib", "zlib-ng/zlib-ng", "zlib"],
-  ["Zstandard", "BSD-3-Clause", "facebook/zstd", "zstd"],
+  ["zlib-ng", "Zlib", "zlib-ng/zlib-ng"],
+  ["Zstandard", "BSD-3-Clause", "facebook/zstd"],
+  // Type declarations, for Bun's own type checker.
+  ["TypeScript", "Apache-2.0", "microsoft/TypeScript", "typescript"],
+  ["types-node", "MIT", "DefinitelyTyped/DefinitelyTyped"],
+  ["undici-types", "MIT", "nodejs/undici"],
+  ["expect-type", "Apache-2.0", "mmkal/expect-type"],
+  ["jest-mock", "MIT", "jestjs/jest"],
+  ["vitest-spy", "MIT", "vitest-dev/vitest"],
 ] as const;
 
 /** What the runtime contains. The pinned Bun runs this, so its versions are those of the executable. */
-export const runtimeParts: readonly Part[] = linkedByBun.map(([name, expression, source, key = ""]) => ({
+export const runtimeParts: readonly Part[] = partsOfBun.map(([name, expression, source, key = ""]) => ({
   type: "library",
   name,
   version: process.versions[key],
@@ -96,7 +109,7 @@ export async function bundledPackages(): Promise<string[]> {
   return [...folders].sort();
 }
 
-/** @returns The runtime with what it links, and the bundled packages. */
+/** @returns The runtime with what it contains, and the bundled packages. */
 export async function partsList(): Promise<object> {
   const libraries = (await bundledPackages()).map((folder) => partOf(folder, "library"));
   return {
