@@ -20,7 +20,7 @@ const measures = {
 
 const about =
   "Measures locks and elections of zoon/recipes and of Curator 5.9 on one Zoon server, in turns of 2 s. " +
-  "Installs Java and Curator if they are missing.";
+  "Needs Java and Maven, and fetches Curator.";
 const options = benchCommand("bench:locks", about).option(
   "--rounds <n>",
   "rounds of each",

@@ -14,7 +14,8 @@ export class SlowFsync {
     writeFileSync(this.#delayFile, Int32Array.of(0));
     const source = join(import.meta.dir, "slow_fsync.c");
     if (
-      spawnSync("cc", ["-shared", "-fPIC", "-o", this.#library, source], { stdio: "inherit" }).status !== 0
+      spawnSync("cc", ["-std=gnu23", "-shared", "-fPIC", "-o", this.#library, source], { stdio: "inherit" })
+        .status !== 0
     ) {
       throw new Error("The slow disk needs Linux and a C compiler (Debian: gcc, libc6-dev)");
     }

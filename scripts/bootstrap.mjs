@@ -35,6 +35,13 @@ const manager =
     name in process.versions || process.env.npm_config_user_agent?.startsWith(`${name}/`)
   ) ?? "npm";
 
+// npm only warns of the `engines` in package.json. Bun and Deno need no Node.
+const nodeMin = 26;
+const { node } = process.versions;
+if (manager === "npm" && parseInt(node) < nodeMin) {
+  stop(`Zoon needs Node ${nodeMin} or newer, and this is ${node}. Install it from https://nodejs.org`);
+}
+
 if (!dependenciesAreInstalled()) install();
 if (bunVersion() !== pinnedBun()) {
   run(process.execPath, [join(root, "node_modules", "bun", "install.js")], "Bun's own installer");

@@ -17,7 +17,7 @@ Needs Debian or Ubuntu with mmdebstrap, npm and git, and free ports 2181 to 2183
              The tests get the same wrong variables
   COMMAND    any other text is a command for root, in a clone
 
-MACHINE=DIRECTORY keeps the machine there, for the next run. NODE=24 chooses another Node."
+MACHINE=DIRECTORY keeps the machine there, for the next run. NODE=26 chooses another Node."
 
 # The steps. They run on the second machine, in a new clone.
 
@@ -165,9 +165,9 @@ run_step() {
         make_clone user && in_clone user release && in_clone root try_release_as_root
       ;;
     workflow)
-      # The other interop tests need Apache 3.8, and Debian 13 has 3.9.
-      make_clone root &&
-        in_clone root "bash .ci/install && with_wrong_variables npm test -- e2e test/interop/toolchains_test.ts"
+      # The other interop tests need Apache 3.8, and Debian 13 has 3.9. Only they need the newest compilers.
+      enter root "apt-get update && apt-get install -y --no-install-recommends gcc" >/dev/null && make_clone root &&
+        in_clone root "bash .ci/install || [[ \$? -eq 2 ]]; with_wrong_variables npm test -- e2e test/interop/toolchains_test.ts"
       ;;
     *) make_clone root && in_clone root "$1" ;;
   esac

@@ -14,24 +14,43 @@ permissions:
 
 jobs:
   tests:
-    if: github.event_name != 'schedule'
-    strategy:
-      fail-fast: false
-      # 20 is the oldest version that the client supports.
-      matrix:
-        node: [24, 20]
     runs-on: ubuntu-24.04
-    # .ci/run installs Debian's packages, as root. Some tests mount disks and make network namespaces.
+    # .ci/run installs Debian's packages, as root: Debian 12 has Apache 3.8. Some tests mount disks and make
+    # network namespaces.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --privileged --init
-    timeout-minutes: 90
+    timeout-minutes: 180
+    env:
+      IS_LONG: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag' }}
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/run
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: test/interop/go/go.mod
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-root-path: /opt/mamba
+          environment-name: compilers
+          create-args: --channel conda-forge gcc=16 python=3.15 pip
+          init-shell: none
+      # Only these two go on the PATH. This GCC has its own C library, and must use Debian's.
+      - run: |
+          bin=/opt/mamba/envs/compilers/bin
+          printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' "$bin/gcc" >/usr/local/bin/cc
+          chmod +x /usr/local/bin/cc
+          ln -s "$bin/python3" /usr/local/bin/python3
+      - run: bash .ci/run ${{ env.IS_LONG == 'true' && '--long' || '' }}
 
   laptops:
     if: github.event_name != 'schedule'
@@ -45,7 +64,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: node scripts/bootstrap.mjs scripts/test.ts test/e2e/smoke_test.ts
       - if: runner.os == 'macOS'
         run: npm test
@@ -71,20 +90,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run sim -- --seconds 3000
       - run: node scripts/bootstrap.mjs test/simulation/operator/main.ts --seed "$(date +%s)" --seeds 2000
-
-  long:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
-    runs-on: ubuntu-24.04
-    container:
-      image: node:24-bookworm
-      options: --privileged --init
-    timeout-minutes: 180
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/run --long

@@ -44,7 +44,15 @@ export function dropPackets(...matches: string[]): Disposable {
 /** Compiles preload.c into `directory`. Servers that start use it, until the result is disposed. */
 export function preload(directory: string): Disposable {
   const library = join(directory, "preload.so");
-  execFileSync("cc", ["-shared", "-fPIC", "-o", library, join(import.meta.dir, "preload.c"), "-ldl"]);
+  execFileSync("cc", [
+    "-std=gnu23",
+    "-shared",
+    "-fPIC",
+    "-o",
+    library,
+    join(import.meta.dir, "preload.c"),
+    "-ldl",
+  ]);
   process.env.LD_PRELOAD = library;
   return { [Symbol.dispose]: () => delete process.env.LD_PRELOAD };
 }

@@ -4,7 +4,7 @@
 
 # The executable is compiled here, so that it is for Linux and for this processor, on whichever system Docker
 # runs. build.sh replaces this stage by a directory with the same three files.
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /zoon
 COPY . .
 RUN npm run build && node_modules/.bin/bun packaging/notices.ts > NOTICES.txt

@@ -9,7 +9,7 @@
  */
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { ensureCached, ensureDebianPackages, ensureProgram, runMaven } from "./install.ts";
+import { ensureCached, ensureDebianPackages, requireProgram, runMaven } from "./install.ts";
 
 /** The versions of Apache ZooKeeper that the suites run against, oldest first. */
 export const apacheVersions = ["3.8", "3.9", "3.10"] as const;
@@ -88,7 +88,7 @@ const dependenciesByVersion: Partial<Record<ApacheVersion, string[]>> = {
  * @throws {Error} When Java, apt-get or Maven are missing or fail; the message says what to install by hand.
  */
 export function ensureApache(version: ApacheVersion): ApacheInstall {
-  ensureProgram("java", "default-jre-headless");
+  requireProgram("java");
   return { version, classpath: version === "3.8" ? ensureDebian() : ensureMaven(version) };
 }
 

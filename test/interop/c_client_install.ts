@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { runProcessSync } from "../kit/process.ts";
 import { makeTempDir } from "../kit/temporary.ts";
 import { ensureApache } from "./apache_install.ts";
-import { ensureCached, ensureDebianPackages, ensureProgram, fetchAptLists, runApt } from "./install.ts";
+import { ensureCached, ensureDebianPackages, fetchAptLists, requireProgram, runApt } from "./install.ts";
 
 /** What `configure` would find on Linux. */
 const features = ["ARPA_INET_H", "NETDB_H", "NETINET_IN_H", "POLL", "SYS_SOCKET_H", "SYS_TIME_H", "UNISTD_H"];
 
 /** @returns The arguments with which `cc` compiles the multi-threaded client into a program. */
 export function ensureCClient(): string[] {
-  ensureProgram("cc", "gcc");
+  requireProgram("cc");
   ensureDebianPackages(["libssl-dev"], () => existsSync("/usr/include/openssl/ssl.h"));
   const home = ensureCached("c-client-sources", fetchSources);
   const sources = globSync(["*.c", "hashtable/*.c"], { cwd: home })

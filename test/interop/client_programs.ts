@@ -9,7 +9,7 @@ import { runProcess, runProcessSync } from "../kit/process.ts";
 import { locateStore } from "../kit/tls_stores.ts";
 import { type ApacheVersion, ensureApache, quickJvmFlags } from "./apache_install.ts";
 import { ensureCClient } from "./c_client_install.ts";
-import { ensureCached, ensureDebianPackages, ensureProgram } from "./install.ts";
+import { ensureCached, ensureDebianPackages, requireProgram } from "./install.ts";
 import { startTarget, usualTransports } from "./target.ts";
 
 const debianJars = "/usr/share/java";
@@ -58,8 +58,8 @@ export function javaProgram(
 ): string[] {
   const sources = [mainClass, "Checks", "Proxy"].map((name) => join(import.meta.dir, "java", `${name}.java`));
   const classes = ensureCached(`java-classes/${mainClass}-${hashFiles(sources, classpath)}`, (directory) => {
-    ensureProgram("javac", "default-jdk-headless");
-    const flags = [...quickJvmFlags.map((flag) => `-J${flag}`), "-encoding", "UTF-8", "-d", directory];
+    requireProgram("javac");
+    const flags = [...quickJvmFlags.map((flag) => `-J${flag}`), "--release", "25", "-d", directory];
     runProcessSync(["javac", ...flags, "-cp", classpath, ...sources], { mustSucceed: true });
   });
   return ["java", ...jvmFlags, ...utf8, "-cp", [classes, runsWith].join(delimiter), mainClass];
@@ -70,7 +70,7 @@ export function goProgram(): string[] {
   const cwd = join(import.meta.dir, "go");
   const sources = readdirSync(cwd).sort().map((name) => join(cwd, name));
   const built = ensureCached(`go-client/${hashFiles(sources)}`, (directory) => {
-    ensureProgram("go", "golang-go");
+    requireProgram("go");
     runProcessSync(["go", "build", "-o", join(directory, "client"), "."], { cwd, mustSucceed: true });
   });
   return [join(built, "client")];
@@ -80,7 +80,10 @@ export function goProgram(): string[] {
 export function cProgram(): string[] {
   const source = join(import.meta.dir, "c", "client.c");
   const built = ensureCached(`c-client/${hashFiles([source])}`, (cwd) => {
-    runProcessSync(["cc", "-o", "client", source, ...ensureCClient()], { cwd, mustSucceed: true });
+    runProcessSync(["cc", "-std=gnu23", "-o", "client", source, ...ensureCClient()], {
+      cwd,
+      mustSucceed: true,
+    });
   });
   return [join(built, "client")];
 }

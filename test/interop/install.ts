@@ -83,9 +83,10 @@ export function ensureDebianPackages(packages: readonly string[], isPresent: () 
   if (!isPresent()) throw new Error(advice);
 }
 
-/** Installs a Debian package, unless its program is on the PATH. */
-export function ensureProgram(program: string, debianPackage: string): void {
-  ensureDebianPackages([debianPackage], () => Bun.which(program) !== null);
+/** @throws {Error} If a program is missing. Debian's would be too old, so it is not installed. */
+export function requireProgram(program: string): void {
+  if (Bun.which(program) !== null) return;
+  throw new Error(`${program} is not on the PATH. Install the release that .ci/install names`);
 }
 
 /** Downloads Debian packages and unpacks them. They are not installed, so no service starts. */
@@ -101,15 +102,12 @@ export function unpackDebianPackages(
   }
 }
 
-/** Runs pip, which is installed if it is missing. */
 export function runPip(...words: string[]): void {
-  const pip = ["python3", "-m", "pip"];
-  ensureDebianPackages(["python3-pip"], () => runProcessSync([...pip, "--version"]).code === 0);
-  runProcessSync([...pip, "--quiet", ...words], { mustSucceed: true });
+  requireProgram("python3");
+  runProcessSync(["python3", "-m", "pip", "--quiet", ...words], { mustSucceed: true });
 }
 
-/** Runs Maven, which is installed if it is missing. */
 export function runMaven(...words: string[]): void {
-  ensureProgram("mvn", "maven");
+  requireProgram("mvn");
   runInstaller(["mvn", "-q", "-B", ...words]);
 }

@@ -25,8 +25,8 @@ function run(cwd: string, ...command: string[]): string {
 beforeAll(() => {
   const tarball = run(root, "npm", "pack", "--pack-destination", project).trim().split("\n").at(-1);
   writeFileSync(join(project, "package.json"), JSON.stringify({ name: "user", type: "module" }));
-  const jest = isLong ? ["jest@30.5.2", "ts-jest@29.4.16", "@types/jest@30.0.0"] : [];
-  const tools = ["vitest@4.1.12", "typescript@5.9.3", ...jest];
+  const jest = isLong ? ["jest@30.5.2", "ts-jest@29.4.16", "@types/jest@30.0.1"] : [];
+  const tools = ["vitest@5.1.2", "typescript@5.9.3", ...jest];
   run(project, "npm", "install", "--no-audit", "--no-fund", `./${tarball}`, ...tools);
 });
 
@@ -52,7 +52,7 @@ test("a znode outlives its server", { timeout: 300_000 }, async () => {
   expect(run(project, "npx", "vitest", "run", "servers")).toMatch(/Tests +1 passed/);
 });
 
-test("recipes work in a sandbox, which has no Symbol.dispose on Node 20", () => {
+test("recipes work in vitest's sandbox", () => {
   writeFileSync(
     join(project, "lock.test.js"),
     `import { expect, test } from "vitest";
@@ -101,8 +101,7 @@ test('TypeScript 5 with "module": "commonjs" finds each entry point, and its out
   const directory = makeCommonJsProject("commonjs");
   writeFileSync(join(directory, "main.ts"), `${takeLock}takeLock().then(console.log);`);
   run(directory, "node", join(project, "node_modules/typescript/bin/tsc"));
-  // The flag is the default from Node 20.19 and 22.12 on.
-  expect(run(directory, "node", "--experimental-require-module", "main.js")).toBe("true\n");
+  expect(run(directory, "node", "main.js")).toBe("true\n");
 });
 
 test.each(isLong ? ["ts-jest"] : [])("%s works with the configuration of the guide", (name) => {

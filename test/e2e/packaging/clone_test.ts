@@ -2,6 +2,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { expect, test } from "bun:test";
+import manifest from "../../../package.json";
 import { root } from "../../../packaging/repository.ts";
 import { runProcess, runProcessSync, startProcess } from "../../kit/process.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
@@ -32,6 +33,32 @@ test.each([..."\"'?"])("a clone below a folder with %s is refused, with the reme
   expect(err).toEndWith(`has the character ${character}\nMove the clone to a path without it.\n`);
 });
 
+test("a Node that is older than package.json allows is refused in one line, unless Bun has started it", () => {
+  const clone = makeClone();
+  const oldest = Number(manifest.engines.node.slice(">=".length));
+  for (const name of ["npm", "bun"]) writeFileSync(join(clone, name), "#!/bin/sh\nexit 1\n", { mode: 0o755 });
+  const start = (major: number, manager: string) => {
+    const version = `Object.defineProperty(process.versions, "node", { value: "${major}.9.0" });`;
+    writeFileSync(join(clone, "version.cjs"), version);
+    return runProcessSync(["node", "--require", "./version.cjs", "scripts/bootstrap.mjs", "start.ts"], {
+      cwd: clone,
+      env: {
+        PATH: `${clone}${delimiter}${process.env.PATH}`,
+        npm_execpath: undefined,
+        npm_config_user_agent: `${manager}/1.0.0`,
+      },
+    });
+  };
+  const older = oldest - 1;
+  expect(start(older, "npm")).toEqual({
+    code: 1,
+    out: "",
+    err: `Zoon needs Node ${oldest} or newer, and this is ${older}.9.0. Install it from https://nodejs.org\n`,
+  });
+  expect(start(oldest, "npm").err).toStartWith("Installing the dependencies");
+  expect(start(older, "bun").err).toStartWith("Installing the dependencies");
+});
+
 test("under Yarn, npm installs the dependencies", () => {
   const clone = makeClone();
   writeFileSync(join(clone, "yarn.js"), 'console.log("yarn was run"); process.exit(1);');
@@ -41,7 +68,7 @@ test("under Yarn, npm installs the dependencies", () => {
     env: {
       PATH: `${clone}${delimiter}${process.env.PATH}`,
       npm_execpath: join(clone, "yarn.js"),
-      npm_config_user_agent: "yarn/1.22.22 npm/? node/v20.18.0",
+      npm_config_user_agent: "yarn/1.22.22 npm/? node/v26.0.0",
     },
   });
   expect(err).toContain("npm got ci");

@@ -74,7 +74,7 @@ async function startFaultyServer(writer: "pool" | "thread") {
 describe.skipIf(process.platform !== "linux" || Bun.which("cc") === null)("on a real disk", () => {
   beforeAll(() => {
     runProcessSync(
-      ["cc", "-shared", "-fPIC", "-o", library, join(import.meta.dir, "disk_faults.c"), "-ldl"],
+      ["cc", "-std=gnu23", "-shared", "-fPIC", "-o", library, join(import.meta.dir, "disk_faults.c"), "-ldl"],
       { mustSucceed: true },
     );
   });

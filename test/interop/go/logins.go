@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -48,9 +49,9 @@ func idsOf(name string, dial zk.Dialer) string {
 	must(err)
 	acl, _, err := conn.GetACL(path)
 	must(err)
-	ids := ""
+	var ids strings.Builder
 	for _, entry := range acl {
-		ids += entry.Scheme + ":" + entry.ID + " "
+		ids.WriteString(entry.Scheme + ":" + entry.ID + " ")
 	}
-	return ids
+	return ids.String()
 }

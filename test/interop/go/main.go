@@ -20,7 +20,7 @@ import (
 
 type quiet struct{}
 
-func (quiet) Printf(string, ...interface{}) {}
+func (quiet) Printf(string, ...any) {}
 
 type check struct {
 	name string
@@ -30,7 +30,7 @@ type check struct {
 var address = os.Args[1]
 var clientCA = os.Getenv("CLIENT_CA")
 
-func equal(expected, actual interface{}) {
+func equal(expected, actual any) {
 	if !reflect.DeepEqual(expected, actual) {
 		panic(fmt.Sprintf("expected %v, got %v", expected, actual))
 	}
@@ -170,10 +170,8 @@ func lock(root string) {
 	var guard sync.Mutex
 	inside, entered := 0, 0
 	failures := make(chan string, 3)
-	for i := 0; i < 3; i++ {
-		group.Add(1)
-		go func() {
-			defer group.Done()
+	for range 3 {
+		group.Go(func() {
 			defer func() {
 				if problem := recover(); problem != nil {
 					failures <- fmt.Sprint(problem)
@@ -181,7 +179,7 @@ func lock(root string) {
 			}()
 			conn := connect()
 			defer conn.Close()
-			for round := 0; round < 5; round++ {
+			for range 5 {
 				one := zk.NewLock(conn, root+"/lock", zk.WorldACL(zk.PermAll))
 				must(one.Lock())
 				guard.Lock()
@@ -192,7 +190,7 @@ func lock(root string) {
 				guard.Unlock()
 				must(one.Unlock())
 			}
-		}()
+		})
 	}
 	group.Wait()
 	if len(failures) > 0 {
