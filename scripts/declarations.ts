@@ -3,7 +3,7 @@
  * comments, and a fixed layout: each statement begins a line, and members are indented by four blanks.
  */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { root, tsc } from "../packaging/repository.ts";
@@ -22,21 +22,18 @@ export type Modules = ReadonlyMap<string, readonly Declaration[]>;
 
 /** @throws {Error} If the compiler fails. */
 export function readModules(): Modules {
-  const out = mkdtempSync(join(tmpdir(), "zoon-declarations-"));
-  try {
-    const flags = ["--declaration", "--emitDeclarationOnly", "--noCheck", "--outDir", out];
-    const run = spawnSync(process.execPath, [tsc, "--project", join(root, "packaging", "npm"), ...flags]);
-    if (run.status !== 0) throw new Error(`tsc failed: ${run.error?.message ?? run.stdout}`);
-    const names = readdirSync(out, { recursive: true, encoding: "utf8" }).filter((name) =>
-      name.endsWith(".d.ts")
-    );
-    return new Map(names.map((name) => {
-      const file = name.replace(/\.d\.ts$/, ".ts");
-      return [file, split(readFileSync(join(out, name), "utf8"), file)];
-    }));
-  } finally {
-    rmSync(out, { recursive: true, force: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "zoon-declarations-"));
+  const out = temporary.path;
+  const flags = ["--declaration", "--emitDeclarationOnly", "--noCheck", "--outDir", out];
+  const run = spawnSync(process.execPath, [tsc, "--project", join(root, "packaging", "npm"), ...flags]);
+  if (run.status !== 0) throw new Error(`tsc failed: ${run.error?.message ?? run.stdout}`);
+  const names = readdirSync(out, { recursive: true, encoding: "utf8" }).filter((name) =>
+    name.endsWith(".d.ts")
+  );
+  return new Map(names.map((name) => {
+    const file = name.replace(/\.d\.ts$/, ".ts");
+    return [file, split(readFileSync(join(out, name), "utf8"), file)];
+  }));
 }
 
 const docComment = /\/\*\*((?:(?!\*\/)[^])*)\*\/\n/.source;

@@ -7,7 +7,7 @@
  * - No layer below src/io/ imports modules of the runtime. scripts/lint_plugin.ts checks the globals.
  */
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -231,34 +231,30 @@ function readImports(): Imports {
   ).concat(entryPoints);
   const home = `${pathToFileURL(root).href}/`;
   const urlOf = (file: string) => home + encodeURI(file);
-  const directory = mkdtempSync(join(tmpdir(), "zoon-layers-"));
-  try {
-    const all = join(directory, "all.ts");
-    writeFileSync(all, files.map((file) => `import "${urlOf(file)}";\n`).join(""));
-    const text = execFileSync(bin("deno"), ["info", "--json", all], {
-      cwd: root,
-      encoding: "utf8",
-      maxBuffer: 2 ** 28,
-    });
-    const { modules } = JSON.parse(text) as ModuleGraph;
-    const known = new Map(modules.map((module) => [module.specifier, module]));
-    const pathOf = (url: string | undefined) =>
-      url?.startsWith(home) && known.has(url) ? decodeURI(url.slice(home.length)) : undefined;
-    return new Map(files.map((file) => [
-      file,
-      (known.get(urlOf(file))?.dependencies ?? []).map(({ specifier, code, type }) => {
-        const found = (code ?? type)!;
-        return {
-          specifier,
-          target: pathOf(found.specifier),
-          line: found.span.start.line + 1,
-          isTypeOnly: code === undefined,
-        };
-      }),
-    ]));
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "zoon-layers-"));
+  const all = join(temporary.path, "all.ts");
+  writeFileSync(all, files.map((file) => `import "${urlOf(file)}";\n`).join(""));
+  const text = execFileSync(bin("deno"), ["info", "--json", all], {
+    cwd: root,
+    encoding: "utf8",
+    maxBuffer: 2 ** 28,
+  });
+  const { modules } = JSON.parse(text) as ModuleGraph;
+  const known = new Map(modules.map((module) => [module.specifier, module]));
+  const pathOf = (url: string | undefined) =>
+    url?.startsWith(home) && known.has(url) ? decodeURI(url.slice(home.length)) : undefined;
+  return new Map(files.map((file) => [
+    file,
+    (known.get(urlOf(file))?.dependencies ?? []).map(({ specifier, code, type }) => {
+      const found = (code ?? type)!;
+      return {
+        specifier,
+        target: pathOf(found.specifier),
+        line: found.span.start.line + 1,
+        isTypeOnly: code === undefined,
+      };
+    }),
+  ]));
 }
 
 if (import.meta.main) {

@@ -49,7 +49,7 @@ export function printDeletedSubtree(
   if (tree === undefined) throw failure(`The logs have no deletion of ${path}`);
   const output = new LineOutput();
   for (const { data, ...znode } of listZnodes(tree, path)) {
-    output.print(`${JSON.stringify({ ...znode, data: data && Buffer.from(data).toString("base64") })}\n`);
+    output.print(`${JSON.stringify({ ...znode, data: data && data.toBase64() })}\n`);
   }
   output.end();
 }

@@ -42,7 +42,7 @@ export async function readDetails(
   return {
     path,
     ...await readKind(client, path, newest),
-    data: "problem" in content || content.data === null ? null : Buffer.from(content.data).toString("base64"),
+    data: "problem" in content || content.data === null ? null : content.data.toBase64(),
     dataProblem: "problem" in content ? content.problem : null,
     stat: toStatView(newest),
     acl: "problem" in acl ? [] : acl.acl.map(({ scheme, id, perms }) => ({

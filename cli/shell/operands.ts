@@ -4,7 +4,7 @@ import type { Json } from "../lib/kit/text/json.ts";
 import type { FlagSpec, FlagTable } from "./shell_command.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { parseDuration } from "../lib/kit/command_line/flags.ts";
-import { fromBase64, toBase64, tryDecodeUtf8 } from "../lib/kit/text/show.ts";
+import { fromBase64, tryDecodeUtf8 } from "../lib/kit/text/show.ts";
 import type { Word } from "./words.ts";
 
 /** The longest delay that a timer supports: 24 days, in ms. */
@@ -67,5 +67,5 @@ export function decodeBase64(text: string): Uint8Array {
 export function encodeDataForJson(data: Uint8Array | null): { data: Json; encoding: Json } {
   if (data === null) return { data: null, encoding: null };
   const text = tryDecodeUtf8(data);
-  return text === null ? { data: toBase64(data), encoding: "base64" } : { data: text, encoding: "utf8" };
+  return text === null ? { data: data.toBase64(), encoding: "base64" } : { data: text, encoding: "utf8" };
 }

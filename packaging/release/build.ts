@@ -7,7 +7,7 @@ import {
   copyFileSync,
   cpSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -82,19 +82,16 @@ export async function archive(platform: string, executable: string, directory: s
     writeFileSync(file, zipSync({ ...others, [program]: readFileSync(executable) }));
     return file;
   }
-  const tree = mkdtempSync(join(tmpdir(), "zoon-release-"));
-  try {
-    copyFileSync(executable, join(tree, program));
-    for (const [name, bytes] of Object.entries(others)) writeFileSync(join(tree, name), bytes);
-    writeFileSync(join(tree, "zoon.1"), await manualPage());
-    const names = readdirSync(tree).sort();
-    // As root, tar restores owners and modes. So they must not come from the user who builds the release.
-    for (const name of names) chmodSync(join(tree, name), name === program ? 0o755 : 0o644);
-    run("tar", ["--owner=root:0", "--group=root:0", "-czf", file, "-C", tree, ...names]);
-    return file;
-  } finally {
-    rmSync(tree, { recursive: true, force: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "zoon-release-"));
+  const tree = temporary.path;
+  copyFileSync(executable, join(tree, program));
+  for (const [name, bytes] of Object.entries(others)) writeFileSync(join(tree, name), bytes);
+  writeFileSync(join(tree, "zoon.1"), await manualPage());
+  const names = readdirSync(tree).sort();
+  // As root, tar restores owners and modes. So they must not come from the user who builds the release.
+  for (const name of names) chmodSync(join(tree, name), name === program ? 0o755 : 0o644);
+  run("tar", ["--owner=root:0", "--group=root:0", "-czf", file, "-C", tree, ...names]);
+  return file;
 }
 
 /** Makes all files of a release in an empty directory. @param print Told of each file. */
@@ -138,19 +135,16 @@ export async function buildRelease(
  */
 export async function packForNpm(directory: string): Promise<string> {
   run("npm", ["run", "prepack"]);
-  const tree = mkdtempSync(join(tmpdir(), "zoon-npm-"));
-  try {
-    for (const name of ["LICENSE", "README.md", "lib"]) {
-      cpSync(join(root, name), join(tree, name), { recursive: true });
-    }
-    writeFileSync(join(tree, noticesName), await noticesText());
-    const { scripts: _, ...published } = { ...manifest, files: [...manifest.files, noticesName] };
-    writeFileSync(join(tree, "package.json"), `${JSON.stringify(published, null, 2)}\n`);
-    run("npm", ["pack", "--pack-destination", directory], tree);
-    return `zoon-${manifest.version}.tgz`;
-  } finally {
-    rmSync(tree, { recursive: true, force: true });
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "zoon-npm-"));
+  const tree = temporary.path;
+  for (const name of ["LICENSE", "README.md", "lib"]) {
+    cpSync(join(root, name), join(tree, name), { recursive: true });
   }
+  writeFileSync(join(tree, noticesName), await noticesText());
+  const { scripts: _, ...published } = { ...manifest, files: [...manifest.files, noticesName] };
+  writeFileSync(join(tree, "package.json"), `${JSON.stringify(published, null, 2)}\n`);
+  run("npm", ["pack", "--pack-destination", directory], tree);
+  return `zoon-${manifest.version}.tgz`;
 }
 
 /** Fills the templates with the sums of the archives in `directory`. @returns The names of the files. */

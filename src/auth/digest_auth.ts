@@ -1,4 +1,3 @@
-import { encodeBase64 } from "../base/bytes.ts";
 import type { Hasher } from "../base/hash.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { AuthProvider } from "./auth_provider.ts";
@@ -46,7 +45,7 @@ export class DigestAuth extends AuthProvider {
 /** @returns The id for `user:password`. The first colon ends the user's name. */
 export function computeDigestId(hasher: Hasher, algorithm: string, userAndPassword: string): string {
   const [user] = userAndPassword.split(":", 1);
-  return `${user}:${encodeBase64(hasher.digest(algorithm, new TextEncoder().encode(userAndPassword)))}`;
+  return `${user}:${hasher.digest(algorithm, new TextEncoder().encode(userAndPassword)).toBase64()}`;
 }
 
 /** True if a `digest` ACL id has the form `user:hash`, which servers require. */

@@ -10,10 +10,6 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffe
   return whole;
 }
 
-export function encodeHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}
-
 /** Decodes ISO-8859-1. (TextDecoder would use windows-1252, which differs from 0x80 to 0x9f.) */
 export function decodeLatin1(bytes: Uint8Array): string {
   let text = "";
@@ -22,23 +18,6 @@ export function decodeLatin1(bytes: Uint8Array): string {
     text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192));
   }
   return text;
-}
-
-/** @returns `bytes` in base64 with padding (RFC 4648). */
-export function encodeBase64(bytes: Uint8Array): string {
-  return btoa(decodeLatin1(bytes));
-}
-
-/** @returns The decoded bytes; an empty array if the text is not valid base64. */
-export function decodeBase64(text: string): Uint8Array {
-  try {
-    const binary = atob(text.replace(/\s+/g, ""));
-    const bytes = new Uint8Array(binary.length);
-    for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
-    return bytes;
-  } catch {
-    return new Uint8Array();
-  }
 }
 
 /** @returns True if `bytes[start, start + length)` begins with `prefix`. */

@@ -28,8 +28,7 @@ export class LimitedLog {
 
   warn(text: string, fields: LogFields): void {
     const nowMs = this.#clock.monotonicMs();
-    let message = this.#messages.get(text);
-    if (message === undefined) this.#messages.set(text, message = { nextMs: nowMs, omitted: 0 });
+    const message = this.#messages.getOrInsert(text, { nextMs: nowMs, omitted: 0 });
     if (nowMs < message.nextMs) {
       message.omitted++;
       return;

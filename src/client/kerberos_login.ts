@@ -1,5 +1,4 @@
 /** Kerberos login. The application supplies the Kerberos library. */
-import { decodeBase64, encodeBase64 } from "../base/bytes.ts";
 import { GssapiClient, GssError } from "../protocol/sasl/gssapi.ts";
 import type { SaslMechanism } from "./types.ts";
 import { findFunctionProblem } from "./arguments.ts";
@@ -39,7 +38,7 @@ export function kerberosLogin(
     const client = await begin(host);
     const call = async (work: Promise<string | null>) => {
       try {
-        return decodeBase64(await work ?? "");
+        return Uint8Array.fromBase64(await work ?? "");
       } catch (error) {
         throw new GssError(error instanceof Error ? error.message : String(error));
       }
@@ -48,9 +47,9 @@ export function kerberosLogin(
       get isEstablished() {
         return client.contextComplete;
       },
-      step: (token: Uint8Array) => call(client.step(encodeBase64(token))),
-      wrap: (message: Uint8Array) => call(client.wrap(encodeBase64(message))),
-      unwrap: (token: Uint8Array) => call(client.unwrap(encodeBase64(token))),
+      step: (token: Uint8Array) => call(client.step(token.toBase64())),
+      wrap: (message: Uint8Array) => call(client.wrap(message.toBase64())),
+      unwrap: (token: Uint8Array) => call(client.unwrap(token.toBase64())),
       // The library frees its resources when the object is garbage-collected.
       close() {},
     };

@@ -77,10 +77,7 @@ export class WatchRegistry {
 
   /** Registers a listener. Registering it again for the same watch has no effect. */
   add(kind: WatchKind, path: string, listener: WatchListener): void {
-    const list = this.#lists[kind];
-    const known = list.get(path);
-    if (known === undefined) list.set(path, new Set([listener]));
-    else known.add(listener);
+    this.#lists[kind].getOrInsertComputed(path, () => new Set()).add(listener);
   }
 
   /** @returns The distinct listeners to notify of an event. One-shot watches are removed. */

@@ -2,9 +2,7 @@ import type { Clock, Timer } from "../base/clock.ts";
 
 // A client talks to real servers, so it needs real time, also if a user's test fakes the global timers. The
 // modules still have the real ones if that happened before this import. In Bun they only slow the start.
-// Node 21 and 22.0 to 22.2 have no `getBuiltinModule`.
-const usesGlobals = "Bun" in globalThis || process.getBuiltinModule === undefined;
-const { setTimeout, clearTimeout, setImmediate, performance } = usesGlobals ? globalThis : {
+const { setTimeout, clearTimeout, setImmediate, performance } = "Bun" in globalThis ? globalThis : {
   ...process.getBuiltinModule("node:timers"),
   performance: process.getBuiltinModule("node:perf_hooks").performance,
 };

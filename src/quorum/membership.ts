@@ -134,14 +134,9 @@ export function formatMembership(membership: Membership): string {
  */
 export function formatMembershipLines(membership: Membership): string[] {
   const lines = membership.servers.map((server) => `server.${server.id}=${formatServerLine(server)}`);
-  if (membership.groups === undefined) return lines;
-  const members = new Map<number, ServerId[]>();
-  for (const id of sortAscending(membership.groups.keys())) {
-    const group = membership.groups.get(id)!;
-    const list = members.get(group);
-    if (list === undefined) members.set(group, [id]);
-    else list.push(id);
-  }
+  const { groups } = membership;
+  if (groups === undefined) return lines;
+  const members = Map.groupBy(sortAscending(groups.keys()), (id) => groups.get(id)!);
   for (const group of sortAscending(members.keys())) {
     lines.push(`group.${group}=${members.get(group)!.join(":")}`);
   }

@@ -1,7 +1,6 @@
 import type { Clock, Timer } from "../base/clock.ts";
 import { findWaitOptionsProblem } from "../client/arguments.ts";
 import { makeBadArgumentsError } from "../client/errors.ts";
-import "./_dispose.ts";
 import { WaitTimeoutError } from "./errors.ts";
 
 /** Cancels a call or a stream. */

@@ -46,9 +46,7 @@ export function provideEventChannel(given: EventChannel): void {
 
 /** Calls `listener` for events of `source`. @returns A function that removes it. */
 export function listen(source: object, listener: Listener): () => void {
-  let listeners = listenersOf.get(source);
-  if (listeners === undefined) listenersOf.set(source, listeners = new Set());
-  listeners.add(listener);
+  const listeners = listenersOf.getOrInsert(source, new Set()).add(listener);
   return () => listeners.delete(listener);
 }
 

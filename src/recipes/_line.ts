@@ -270,8 +270,7 @@ async function waitUntilOwnNodeReleased(
   { lease }: RecipeSession,
   deadline: Deadline,
 ): Promise<void> {
-  let wake!: () => void;
-  const over = new Promise<void>((resolve) => wake = resolve);
+  const { promise: over, resolve: wake } = Promise.withResolvers<void>();
   using _listening = own.onOver(wake);
   using _kept = lease.keep(wake);
   await deadline.race(over);

@@ -50,8 +50,7 @@ export async function readWatched<T extends WithStat>(
   { path, type, read, endsIfRefused = false }: WatchedRead<T>,
 ): Promise<Watched<T>> {
   const { zk } = session;
-  let deliver!: WatchListener;
-  const event = new Promise<WatchEvent>((resolve) => deliver = resolve);
+  const { promise: event, resolve: deliver } = Promise.withResolvers<WatchEvent>();
   let isOver = false;
   let lastZxidAtEvent: Zxid = 0;
   let timer: Timer | null = null;

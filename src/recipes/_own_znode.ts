@@ -14,7 +14,6 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import { childPath, nodeName } from "../protocol/path.ts";
 import { sequenceNumbersLeft, sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import "./_dispose.ts";
 import type { EndingNode, ParentMode, RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 

@@ -426,10 +426,7 @@ export class Cache implements AsyncDisposable {
       return;
     }
     if (before === null && path !== this.path) {
-      const parent = parentPath(path);
-      const siblings = this.#children.get(parent);
-      if (siblings === undefined) this.#children.set(parent, new Set([nodeName(path)]));
-      else siblings.add(nodeName(path));
+      this.#children.getOrInsertComputed(parentPath(path), () => new Set()).add(nodeName(path));
     }
     this.#emitChange({ type: before === null ? "created" : "changed", path, node, before });
   }

@@ -218,11 +218,7 @@ export class SessionTracker {
   groupIdsByDeadline(): Map<number, SessionId[]> {
     const sets = new Map<number, SessionId[]>();
     for (const session of this.sessions()) {
-      if (session.closing) continue;
-      const deadlineMs = this.deadlineOf(session);
-      const ids = sets.get(deadlineMs);
-      if (ids === undefined) sets.set(deadlineMs, [session.id]);
-      else ids.push(session.id);
+      if (!session.closing) sets.getOrInsert(this.deadlineOf(session), []).push(session.id);
     }
     return new Map([...sets].sort(([one], [other]) => one - other));
   }

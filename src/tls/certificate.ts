@@ -2,7 +2,7 @@
  * Serial number, issuer and subject of X.509 certificates, in the form that ZooKeeper needs and the runtime
  * does not have.
  */
-import { decodeLatin1, encodeHex } from "../base/bytes.ts";
+import { decodeLatin1 } from "../base/bytes.ts";
 import type { PeerCertificate } from "../base/network.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 
@@ -67,7 +67,7 @@ function formatAttribute(attribute: DerValue): string {
   const name = names[id.objectId];
   const text = name === undefined ? undefined : decodeString(value);
   if (text !== undefined) return `${name}=${escapeAttribute(text)}`;
-  return `${name ?? id.objectId}=#${encodeHex(value.bytes)}`;
+  return `${name ?? id.objectId}=#${value.bytes.toHex()}`;
 }
 
 /** @returns Undefined if the value's type is not a string type. */

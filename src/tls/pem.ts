@@ -1,5 +1,3 @@
-import { decodeBase64, encodeBase64 } from "../base/bytes.ts";
-
 /** A part of a PEM file, between `-----BEGIN label-----` and `-----END label-----`. */
 export interface PemBlock {
   /** The block's type, such as `CERTIFICATE` or `PRIVATE KEY`. */
@@ -25,14 +23,14 @@ const headerLine = /(?:Proc-Type|DEK-Info):\s*[\w,-]+/g;
  */
 export function parsePemBlocks(file: string): PemBlock[] {
   return Array.from(file.replace(/\\+[rn]/g, "\n").matchAll(block), ([, label, body]) => {
-    const der = decodeBase64(body.replace(headerLine, "").replace(/^\s*[A-Za-z-]+:.*$/gm, ""));
+    const der = decodePemBody(body.replace(headerLine, "").replace(/^\s*[A-Za-z-]+:.*$/gm, ""));
     return { label, text: toPem(label, der, body.match(headerLine) ?? []), der };
   });
 }
 
 /** @returns The DER bytes encoded as a PEM block. */
 export function toPem(label: string, der: Uint8Array, headers: readonly string[] = []): string {
-  const lines = encodeBase64(der).match(/.{1,64}/g) ?? [];
+  const lines = der.toBase64().match(/.{1,64}/g) ?? [];
   const head = headers.length === 0 ? [] : [...headers, ""];
   return [`-----BEGIN ${label}-----`, ...head, ...lines, `-----END ${label}-----`, ""].join("\n");
 }
@@ -40,4 +38,14 @@ export function toPem(label: string, der: Uint8Array, headers: readonly string[]
 /** @returns A PEM text reduced to its blocks, in the form that OpenSSL accepts. */
 export function tidyPem(file: string): string {
   return parsePemBlocks(file).map(({ text }) => text).join("");
+}
+
+/** @returns The bytes of a block's body; an empty array if it is not base64. */
+export function decodePemBody(text: string): Uint8Array {
+  try {
+    // Text that was copied from a web page can have blanks that are not ASCII.
+    return Uint8Array.fromBase64(text.replace(/\s+/g, ""));
+  } catch {
+    return new Uint8Array();
+  }
 }

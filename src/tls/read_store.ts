@@ -1,9 +1,8 @@
-import { decodeBase64 } from "../base/bytes.ts";
 import { decodeLeniently, normalizeText } from "../base/text_files.ts";
 import { JuteError } from "../jute/reader.ts";
 import { DerError, Tag } from "./der.ts";
 import { isJks, readJks } from "./jks.ts";
-import { parsePemBlocks, type PemBlock, toPem } from "./pem.ts";
+import { decodePemBody, parsePemBlocks, type PemBlock, toPem } from "./pem.ts";
 import { isPkcs12, readPkcs12 } from "./pkcs12.ts";
 import { type Store, type StoreCrypto, StoreError } from "./store.ts";
 
@@ -32,7 +31,7 @@ export function readStore(file: Uint8Array, password: string, functions: StoreCr
 function decodeToPem(file: Uint8Array): string {
   if (file[0] === Tag.sequence && file[1] === 0x82) return toPem("CERTIFICATE", file);
   const text = normalizeText(decodeLeniently(file));
-  return /^\s*LS0tLS1CRUdJTi/.test(text) ? normalizeText(decodeLeniently(decodeBase64(text))) : text;
+  return /^\s*LS0tLS1CRUdJTi/.test(text) ? normalizeText(decodeLeniently(decodePemBody(text))) : text;
 }
 
 /** False if the block's base64 is invalid, or lines of it are missing. */

@@ -138,11 +138,7 @@ type Count = "outstandingRequests" | "watchCount" | "connectionCount" | "dataWat
 
 function groupWatchesByPath(main: StatusView, shares: readonly StatusShare[], kind: "data" | "child") {
   const byPath = new Map<string, SessionId[]>();
-  const add = (path: string, session: SessionId) => {
-    const sessions = byPath.get(path);
-    if (sessions === undefined) byPath.set(path, [session]);
-    else sessions.push(session);
-  };
+  const add = (path: string, session: SessionId) => void byPath.getOrInsert(path, []).push(session);
   for (const [path, sessions] of main.watchesByPath(kind)) byPath.set(path, [...sessions]);
   // A word asks for only one kind of watch, so the other list is empty.
   for (const { childWatchesByPath, dataWatchesBySession } of shares) {

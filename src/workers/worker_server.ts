@@ -65,10 +65,10 @@ export class WorkerServer implements LearnerPeerHost, FollowerMembership, WordRe
   /** When the main process last heard from its leader, as reported by the HOLD packet. */
   #holdsFromMs: number | null = null;
   #stopped = false;
-  #fail!: (error: Error) => void;
+  readonly #failure = Promise.withResolvers<Error>();
 
   constructor({ index, config, world }: WorkerOptions) {
-    this.failed = new Promise((resolve) => this.#fail = resolve);
+    this.failed = this.#failure.promise;
     this.#index = index;
     let database!: VolatileDatabase;
     this.#core = new ServerCore({
@@ -150,7 +150,7 @@ export class WorkerServer implements LearnerPeerHost, FollowerMembership, WordRe
 
   onFatal(error: Error): void {
     this.#core.closePorts();
-    this.#fail(error);
+    this.#failure.resolve(error);
   }
 
   answerWord(word: FourLetterWord, rest: Uint8Array, done: (text: string) => void): void {

@@ -14,13 +14,5 @@ export function pickCases<T>(all: readonly T[]): T[] {
   return all.filter((_, at) => !isQuickRun || at % 3 === 0);
 }
 
-const unlessQuick = test.skipIf(isQuickRun);
-
-/**
- * Declares a test that the quick run skips. It is for those that take over 0.2 s.
- *
- * It has no `skipIf`, since Bun refuses to skip a test twice. Write `test.skipIf(isQuickRun || …)`.
- */
-export const slowTest = Object.assign((...args: Parameters<typeof test>) => unlessQuick(...args), {
-  each: unlessQuick.each.bind(unlessQuick),
-});
+/** Declares a test that the quick run skips. It is for those that take over 0.2 s. */
+export const slowTest = test.skipIf(isQuickRun);

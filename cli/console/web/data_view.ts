@@ -27,10 +27,6 @@ export interface ReadableData {
 /** Maximum number of bytes shown as hex. */
 const hexBytesMax = 16 * 1024;
 
-export function decodeBase64(base64: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-}
-
 /** @returns The text; null if the bytes are not UTF-8. `isCut` allows an incomplete character at the end. */
 export function decodeUtf8(bytes: Uint8Array, isCut = false): string | null {
   try {

@@ -1,7 +1,7 @@
 /** Shows a znode's history: who changed it, when, and what its earlier data was. */
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryEntry, HistoryReply } from "../messages.ts";
-import { decodeBase64, formatForDiff } from "./data_view.ts";
+import { formatForDiff } from "./data_view.ts";
 import { SideBySide } from "./diff_text.tsx";
 import { Session } from "./session.tsx";
 import { formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
@@ -91,7 +91,7 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
 }) {
   const [texts, setTexts] = useState<readonly [string, string] | null>(null);
   useEffect(() => {
-    void formatForDiff(decodeBase64(before ?? ""), decodeBase64(data ?? "")).then(setTexts);
+    void formatForDiff(Uint8Array.fromBase64(before ?? ""), Uint8Array.fromBase64(data ?? "")).then(setTexts);
   }, [before, data]);
   const hasData = kind === "create" || kind === "setData";
   return (
@@ -109,7 +109,7 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
       {data !== null && onPutBack !== null && (
         <button
           type="button"
-          onClick={() => onPutBack(decodeBase64(data))}
+          onClick={() => onPutBack(Uint8Array.fromBase64(data))}
         >
           Put this version back …
         </button>

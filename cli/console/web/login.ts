@@ -1,5 +1,4 @@
 /** Stores the user's login for this browser tab only, until the tab is closed or the user logs out. */
-import { encodeBase64 } from "../../../src/base/bytes.ts";
 
 const key = "zoon-login";
 
@@ -8,7 +7,7 @@ export function hasLogin(): boolean {
 }
 
 export function logIn(user: string, password: string): void {
-  sessionStorage.setItem(key, encodeBase64(new TextEncoder().encode(`${user}:${password}`)));
+  sessionStorage.setItem(key, new TextEncoder().encode(`${user}:${password}`).toBase64());
 }
 
 export function logOut(): void {

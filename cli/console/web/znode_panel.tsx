@@ -6,7 +6,7 @@ import { get, Refused } from "./api.ts";
 import { formatAclEntry } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
-import { buildDataViews, type DataForm, decodeBase64, type ReadableData } from "./data_view.ts";
+import { buildDataViews, type DataForm, type ReadableData } from "./data_view.ts";
 import { Deleted } from "./deleted.tsx";
 import { History } from "./history.tsx";
 import { LongText } from "./long_text.tsx";
@@ -52,7 +52,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
           (signal) => get<ZnodeDetails>("znode", { path }, signal),
           own.signal,
         );
-        const bytes = decodeBase64(details.data ?? "");
+        const bytes = Uint8Array.fromBase64(details.data ?? "");
         const data = await buildDataViews(bytes);
         if (own.signal.aborted) return;
         setShown({ details, bytes, data });

@@ -20,7 +20,7 @@ import { openSessionFromFlags, reopenSessionFromFlags } from "../../lib/connect/
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
-import { escapeData, showText, toBase64, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
+import { escapeData, showText, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 import type { defineWatchCommand } from "./command.ts";
 
@@ -276,7 +276,7 @@ function formatJson({ event, path, zxid }: Change, data?: Uint8Array | null): st
     event,
     path,
     zxid: zxid < 0 ? null : `0x${zxid.toString(16)}`,
-    data: data && (text ?? toBase64(data)),
+    data: data && (text ?? data.toBase64()),
     encoding: data && (text === null ? "base64" : "utf8"),
   });
 }

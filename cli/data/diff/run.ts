@@ -1,7 +1,7 @@
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { LineOutput } from "../../lib/kit/output.ts";
 import { describeData, formatDataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
-import { showText, toBase64 } from "../../lib/kit/text/show.ts";
+import { showText } from "../../lib/kit/text/show.ts";
 import { showAclChange } from "../../lib/subtrees/acls.ts";
 import { diffData, diffSizes, fitsExcerpt } from "../../lib/subtrees/text_diff.ts";
 import type { Difference, ZnodeState } from "./compare_trees.ts";
@@ -79,7 +79,7 @@ function differenceToJson(difference: FoundDifference, withStats: boolean) {
 
 function stateToJson(state: ZnodeState | null) {
   return state === null ? null : {
-    data: state.data === null ? null : toBase64(state.data),
+    data: state.data === null ? null : state.data.toBase64(),
     acl: state.acl,
     ephemeral: state.isEphemeral,
     stat: state.stat,

@@ -101,7 +101,7 @@ function changeToJson(change: ZnodeChange) {
     kind,
     path,
     ...("version" in txn ? { version: txn.version } : {}),
-    ...("data" in txn && txn.data !== null ? { data: Buffer.from(txn.data).toString("base64") } : {}),
+    ...("data" in txn && txn.data !== null ? { data: txn.data.toBase64() } : {}),
     ...("acl" in txn ? { acl: txn.acl } : {}),
     ...("ephemeral" in txn && txn.ephemeral ? { ephemeral: true } : {}),
   };

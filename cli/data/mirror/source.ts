@@ -20,17 +20,15 @@ const retryMs = 500;
 /** Runs `ask` with a session. Waits until the source serves, and begins again if the connection is lost. */
 export async function askSource<T>(source: string, ask: (client: ZooKeeper) => Promise<T>): Promise<T> {
   for (let tries = 1;; tries++) {
-    const client = await openSession(source, {}, { forEver: true });
+    if (tries > 1) await setTimeout(retryMs);
+    await using client = await openSession(source, {}, { forEver: true });
     try {
       return await ask(client);
     } catch (error) {
       const lost = [ConnectionLossError, SessionExpiredError, SessionMovedError];
       if (!lost.some((kind) => error instanceof kind)) throw error;
       if (tries === 1) writeErr(`zoon: the connection to ${source} was lost; trying again\n`);
-    } finally {
-      await client.close();
     }
-    await setTimeout(retryMs);
   }
 }
 

@@ -14,7 +14,7 @@ import { newTree } from "../../lib/server_data/new_tree.ts";
 import { LineOutput } from "../../lib/kit/output.ts";
 import { readDisk } from "../../lib/server_data/reading_progress.ts";
 import { formatLikeJavaDate } from "../../lib/kit/text/java_date.ts";
-import { showText, toBase64 } from "../../lib/kit/text/show.ts";
+import { showText } from "../../lib/kit/text/show.ts";
 
 export interface SnapshotFlags {
   readonly data?: true;
@@ -114,7 +114,7 @@ class SnapshotPrinter extends LineOutput {
   #printZnode(ref: ZnodeRef, withData: boolean): void {
     const { store } = this.#tree;
     const data = withData
-      ? `data = ${toBase64(store.copyDataOf(ref) ?? new Uint8Array(0))}`
+      ? `data = ${(store.copyDataOf(ref) ?? new Uint8Array(0)).toBase64()}`
       : `dataLength = ${Math.max(store.dataLengthOf(ref), 0)}`;
     this.print(
       `----\n${showText(store.pathOf(ref))}\n` +

@@ -1,10 +1,9 @@
 /**
  * A private certificate authority: signs certificates for servers and clients, and lists of revoked
  * certificates.
- *
- * Load `reflect-metadata` first, as `certificate_files.ts` does.
  */
-import "./reflect_metadata.ts";
+// `@peculiar/x509` needs this module loaded first.
+import "reflect-metadata/lite";
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,

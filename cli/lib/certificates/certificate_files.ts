@@ -7,7 +7,6 @@
  *     revoked.pem    list of revoked certificates, once there is one: `ssl.crl.location`
  *     revoked/       the revoked certificates
  */
-import "reflect-metadata/lite";
 import { X509Certificate } from "node:crypto";
 import { existsSync, lstatSync, readdirSync, realpathSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -19,16 +18,10 @@ import { describeTlsError, wrongKeyPassword } from "../../../src/tls/library_err
 import { tidyPem } from "../../../src/tls/pem.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
 import { passwordVariable } from "../connect/tls_flags.ts";
-import type { Authority, Issued, Owner } from "./authority.ts";
+import { Authority, type Issued, type Owner } from "./authority.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";
 import { makeDirectory } from "../kit/files/make_directory.ts";
 import { writeAtomically } from "../kit/files/replace_file.ts";
-
-/**
- * Loaded later than `reflect-metadata`, which its library needs. Bun runs the CommonJS modules of one graph
- * in any order.
- */
-const signing = () => import("./authority.ts");
 
 const dayMs = 86_400_000;
 const authorityDays = 3650;
@@ -85,7 +78,6 @@ export class CertificateFiles {
     const missing = [path, keyPath].filter((each) => !existsSync(each));
     const until = daysFromNow(authorityDays);
     if (missing.length === 2) {
-      const { Authority } = await signing();
       // A random suffix tells several CAs in one trust store apart.
       const { authority, files } = await Authority.make(`Zoon CA ${crypto.randomUUID().slice(0, 4)}`, until);
       makeDirectory(directory);
@@ -175,7 +167,6 @@ async function openAuthority(path: string, keyPath: string): Promise<Authority> 
   const certificate = parseCertificate(files.certificate, path);
   if (!certificate.ca) throw failure(`${path} is not a CA certificate`);
   const passphrase = process.env[passwordVariable] ?? "";
-  const { Authority } = await signing();
   try {
     const key = openPrivateKey(files.key, passphrase);
     if (certificate.checkPrivateKey(key)) return await Authority.open(files.certificate, key);

@@ -57,7 +57,7 @@ export async function checkNetwork(
       if (isWildcard(host) || addresses.some(isOwn)) here.push({ ...address, id: server.id });
       else hasRemoteMember = true;
       const used = chooseListenAddress(addresses, isOwn);
-      if (!server.observer && isIP(host) === 0) voters.set(used, [...voters.get(used) ?? [], host]);
+      if (!server.observer && isIP(host) === 0) voters.getOrInsert(used, []).push(host);
       if (server.id !== config.serverId) {
         await checkMemberPorts(server, { ...address, host: used }, timeoutMs, add);
       } else if (!config.ensemble!.listenOnAllAddresses) ownNames.push({ name, host, address: used });

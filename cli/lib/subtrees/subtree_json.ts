@@ -34,7 +34,7 @@ import { formatPerms, isOpenAcl, parseAclEntry } from "../kit/text/acl_text.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
 import { DepthError, findLineOfKeyPath, parseJson } from "../kit/text/json_errors.ts";
 import { groupDigits } from "../kit/text/quantities.ts";
-import { fromBase64, toBase64, tryDecodeUtf8 } from "../kit/text/show.ts";
+import { fromBase64, tryDecodeUtf8 } from "../kit/text/show.ts";
 import { findNumberedParents, guessSequence } from "./sequence_counters.ts";
 import type { ZnodeContent } from "./subtree.ts";
 
@@ -125,7 +125,7 @@ export function subtreeToJson(path: string, nodes: readonly ZnodeContent[], chro
 }
 
 function dataToJson(data: Uint8Array): string | { base64: string } {
-  return tryDecodeUtf8(data) ?? { base64: toBase64(data) };
+  return tryDecodeUtf8(data) ?? { base64: data.toBase64() };
 }
 
 /** True if the bytes begin like a JSON object, as no snapshot does. */

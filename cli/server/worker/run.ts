@@ -18,8 +18,7 @@ import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
  */
 export async function runServerWorker(): Promise<void> {
   let isOver = false;
-  let end!: () => void;
-  const ended = new Promise<void>((resolve) => end = () => resolve());
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, end);
   // `systemctl kill` and `pkill` send a signal to all processes. Only the main process acts on these.
   for (const signal of ["SIGHUP", ...operatorSignals] as const) process.on(signal, () => {});

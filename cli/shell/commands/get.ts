@@ -1,7 +1,7 @@
 import { isTerminal } from "../../../src/io/process/is_terminal.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { encodeDataForJson } from "../operands.ts";
-import { hexDump, showData, showDataOffTerminal, toBase64 } from "../../lib/kit/text/show.ts";
+import { hexDump, showData, showDataOffTerminal } from "../../lib/kit/text/show.ts";
 import { formatStat, statToJson } from "../stat_text.ts";
 import { defineOldWatchOperand, makeWatchListener, setsWatch } from "./old_watch.ts";
 
@@ -36,7 +36,11 @@ export const getCommand = defineCommand({
     const path = call.text(0);
     const { data, stat } = await shell.client.getData(path, { watch: makeWatchListener(call, shell) });
     const showPlain = isTerminal(1) ? showData : showDataOffTerminal;
-    const show = call.flags.hex ? hexDump : call.flags.base64 ? toBase64 : showPlain;
+    const show = call.flags.hex
+      ? hexDump
+      : call.flags.base64
+      ? (data: Uint8Array) => data.toBase64()
+      : showPlain;
     // For null data, -b and -x encode the word "null", as Apache's shell does.
     const text = show(data ?? new TextEncoder().encode("null"));
     return {

@@ -145,7 +145,7 @@ export const importCommand = defineCommand({
 
 /** @throws {CliError} If the bytes are not the JSON of an export. */
 async function parseExport(file: string, bytes: Uint8Array): Promise<Source> {
-  const start = Buffer.from(bytes.subarray(0, 6)).toString("hex");
+  const start = bytes.subarray(0, 6).toHex();
   const unpack = compressedFormats.find(({ firstBytesHex }) => start.startsWith(firstBytesHex))?.unpack;
   if (unpack === undefined) return { ...(await loadJson()).subtreeFromJson(bytes), isDirectory: false };
   const [source, name] = isStreamName(file) ? ["The input", "FILE"] : [file, quoteForShell(file)];

@@ -26,7 +26,7 @@ export function isStdinName(file: string): boolean {
   return /^(?:-|\/dev\/(?:stdin|fd\/0)|\/proc\/self\/fd\/0)$/.test(file);
 }
 
-/** Reads standard input from the descriptor's offset, and moves it. Bun's streams read a file from byte 0. */
+/** Reads standard input from the descriptor's offset, and moves it. Bun's streams leave it as it was. */
 export function streamStdin(): Chunks {
   return fstatSync(0).isFile() ? readChunks(0) : Bun.stdin.stream();
 }

@@ -1,5 +1,5 @@
 /** Gives the system's Kerberos library the settings that it takes only from environment variables. */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type ConfigNotice, makeWarning } from "../../config/config_input.ts";
 import { usesKerberos } from "../../config/java_topics.ts";
@@ -54,15 +54,12 @@ export function prepareKerberos(config: ServerConfig): ConfigNotice[] {
 }
 
 function takesWrites(directory: string): boolean {
-  let probe: string | undefined;
   try {
-    probe = mkdtempSync(join(directory, "zoon-"));
-    writeFileSync(join(probe, "probe"), "x");
+    using probe = mkdtempDisposableSync(join(directory, "zoon-"));
+    writeFileSync(join(probe.path, "probe"), "x");
     return true;
   } catch {
     return false;
-  } finally {
-    if (probe !== undefined) rmSync(probe, { recursive: true });
   }
 }
 

@@ -55,9 +55,9 @@ function scheduleCloseOfEndedConnections(): void {
  * A TCP or Unix connection. Bun's sockets do not keep the bytes that the kernel does not take yet, so this
  * class does.
  *
- * Bun's own `end()` closes at once. If the peer has sent bytes that were not read, the kernel then resets the
- * connection, and our last reply may be lost. So {@link end} sends a FIN, and reads and discards input until
- * the peer's FIN comes or nothing has moved for {@link lingerMs}.
+ * If a socket is closed while it has unread input, the kernel resets the connection, and our last reply may
+ * be lost. Bun's own `end()` avoids that, but holds the descriptor for 10 s. So {@link end} sends a FIN, and
+ * reads and discards input until the peer's FIN comes or nothing has moved for {@link lingerMs}.
  */
 export class BunSocket implements Socket, RawEvents {
   /** Open connections of this process, including those that are ending. */

@@ -6,15 +6,12 @@ export function readRequestTarget({ url }: Pick<Request, "url">): Pick<URL, "pat
   return new URL(`http://host${url.replace(/^https?:\/\/[^/]*/, "")}`);
 }
 
-/** In production Bun shares a port by default. Its types forbid `reusePort` for a Unix socket. */
-const production = { development: false, reusePort: false } as { readonly development: false };
-
 /**
  * Options that each `Bun.serve` needs. Without them, Bun prints the stack of each thrown error, and replies
- * with a page that shows source lines and the working directory. They also turn off the sharing of the port.
+ * with a page that shows source lines and the working directory.
  *
  * @param answerError Makes the reply to a request whose handler has thrown.
  */
 export function makeCommonServeOptions(answerError: (error: Error) => Response) {
-  return { ...production, error: answerError };
+  return { development: false, error: answerError };
 }

@@ -1,4 +1,4 @@
-import { concatBytes, encodeBase64, encodeHex } from "../../base/bytes.ts";
+import { concatBytes } from "../../base/bytes.ts";
 import type { Hasher } from "../../base/hash.ts";
 import type { Random } from "../../base/random.ts";
 import type { LoginExchange, MechanismStep } from "./mechanism.ts";
@@ -210,8 +210,8 @@ function computeDigests(
   const first = concatBytes([secret, rest]);
   const hashed = (method: string) => {
     const second = utf8.encode(`${method}:${uri}`);
-    const text = `${encodeHex(md5(first))}:${nonce}:00000001:${cnonce}:auth:${encodeHex(md5(second))}`;
-    return encodeHex(md5(utf8.encode(text)));
+    const text = `${md5(first).toHex()}:${nonce}:00000001:${cnonce}:auth:${md5(second).toHex()}`;
+    return md5(utf8.encode(text)).toHex();
   };
   return { response: hashed("AUTHENTICATE"), proof: hashed("") };
 }
@@ -244,7 +244,7 @@ function encodeLatin1OrUtf8(text: string): Uint8Array {
 
 function generateNonce(random: Random): string {
   const numbers = Uint32Array.from({ length: Math.ceil(nonceBytes / 4) }, () => random.uint32());
-  return encodeBase64(new Uint8Array(numbers.buffer, 0, nonceBytes));
+  return new Uint8Array(numbers.buffer, 0, nonceBytes).toBase64();
 }
 
 /** Compares in constant time, so that timing does not reveal where the texts differ. */

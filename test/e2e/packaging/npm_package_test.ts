@@ -159,12 +159,6 @@ test.each(["node", "bun", "deno run -A"])(
   },
 );
 
-test("the client runs without process.getBuiltinModule, as on Node 21 and 22.0 to 22.2", () => {
-  writeFileSync(join(project, "older.cjs"), "delete process.getBuiltinModule;");
-  writeFileSync(join(project, "older.mjs"), program(`/older-${process.pid}`, server.address));
-  expect(run("node", "--require", "./older.cjs", "older.mjs")).toBe("true\nhello true\n");
-});
-
 test("Yarn is asked to unpack the package, since Bun cannot run a file in Yarn's archives", () => {
   expect(JSON.parse(readFileSync(join(installed, "package.json"), "utf8")).preferUnplugged).toBe(true);
 });

@@ -1,6 +1,6 @@
-import "reflect-metadata/lite";
 import { expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
+import { Authority } from "../../../cli/lib/certificates/authority.ts";
 import {
   allowsKeyUsage,
   formatIssuer,
@@ -19,9 +19,6 @@ import {
   sequence,
   uri,
 } from "../../kit/raw_certificate.ts";
-
-// Loaded last, as it needs the first import.
-const { Authority } = await import("../../../cli/lib/certificates/authority.ts");
 
 const until = new Date(Date.now() + 86_400_000);
 const { authority } = await Authority.make("CA", until);

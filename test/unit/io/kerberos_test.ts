@@ -210,10 +210,10 @@ describe("a server's start", () => {
 
   test("puts the replay cache into memory, or into dataDir if that takes no writes", () => {
     const chooseDirectory = () => {
-      const probe = makeTempDir();
-      spyOn(fs, "mkdtempSync").mockReturnValueOnce(probe);
+      const probe = fs.mkdtempDisposableSync(`${makeTempDir()}/`);
+      spyOn(fs, "mkdtempDisposableSync").mockReturnValueOnce(probe);
       delete process.env.KRB5RCACHEDIR;
-      return [prepare(jaas).variables.KRB5RCACHEDIR, fs.existsSync(probe)];
+      return [prepare(jaas).variables.KRB5RCACHEDIR, fs.existsSync(probe.path)];
     };
     expect(chooseDirectory()).toEqual(["/dev/shm", false]);
     spyOn(fs, "writeFileSync").mockImplementation(() => {

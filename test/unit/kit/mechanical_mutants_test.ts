@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runProcessSync } from "../../kit/process.ts";
-import { isQuickRun, slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 import { makeTempDir } from "../../kit/temporary.ts";
 import { type CodeChange, findChanges } from "../../mutations/code_changes.ts";
 import {
@@ -130,7 +130,7 @@ UNNOTICED queue.ts:3 dropped: «removed();»`;
   },
 );
 
-test.skipIf(isQuickRun || Bun.which("git") === null)(
+slowTest.skipIf(Bun.which("git") === null)(
   "the mutants since a commit are those of changed lines and of new files",
   async () => {
     const root = makeTempDir();

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "bun:test";
-import { isQuickRun, slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import manifest from "../../../package.json";
@@ -185,7 +185,7 @@ describe.skipIf(process.platform === "win32").each([[[]], [["--parallel=2", "--n
       expect(err).toMatch(/key_page_test.ts:\n\(pass\)/);
     });
 
-    test.skipIf(isQuickRun || process.platform !== "linux").each([
+    slowTest.skipIf(process.platform !== "linux").each([
       ["scripts/tests/key_page_test.ts", "no_such_test.ts"],
       ["scripts/tests/key_page_test.ts", "test/kit/wait.ts"],
       ["./scripts/tests/key_page_test.ts", "metric_page_test.ts"],

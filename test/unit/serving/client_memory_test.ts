@@ -8,7 +8,7 @@ import type { WaitReason } from "../../../src/serving/back_pressure.ts";
 import type { Connection } from "../../../src/serving/connection.ts";
 import { frame } from "../../kit/frame.ts";
 import { BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
-import { isQuickRun, slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/quick_run.ts";
 import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
 
 /** @returns The error of a read that sets a watch. */
@@ -320,7 +320,7 @@ describe("large requests", () => {
     },
   );
 
-  test.skipIf(isQuickRun)("that are complete, and wait for a stalled disk, are all answered", () => {
+  slowTest("that are complete, and wait for a stalled disk, are all answered", () => {
     const server = new SmallServer();
     const clients = beginWrites(server, 100);
     const halfSent = new Set(clients);

@@ -1,4 +1,5 @@
 import "reflect-metadata/lite";
+import { X509CrlGenerator } from "@peculiar/x509";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "bun:test";
@@ -6,9 +7,6 @@ import { toPem } from "../../../src/tls/pem.ts";
 import { readCertificate } from "../../../src/tls/certificate.ts";
 import { isRevoked, readRevocationLists } from "../../../src/tls/revocation_list.ts";
 import { locateStore } from "../../kit/tls_stores.ts";
-
-// Loaded last, as it needs the first import.
-const { X509CrlGenerator } = await import("@peculiar/x509");
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 

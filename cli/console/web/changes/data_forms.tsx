@@ -1,6 +1,6 @@
 /** Forms to create a znode, change its data, or restore an old version. */
 import { useEffect, useState } from "preact/hooks";
-import { encodeBase64, isSameBytes } from "../../../../src/base/bytes.ts";
+import { isSameBytes } from "../../../../src/base/bytes.ts";
 import { childPath } from "../../../../src/protocol/path.ts";
 import { formatForDiff } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
@@ -77,7 +77,7 @@ export function EditForm({ change: { path }, now, ...events }: FormProps<"set">)
         : note !== "" && <p class="notice" role="status">{note}</p>}
       ready={isChanged && !isForeign && now !== null
         ? {
-          request: { op: "set", path, data: encodeBase64(data), czxid: base.czxid, version: base.version },
+          request: { op: "set", path, data: data.toBase64(), czxid: base.czxid, version: base.version },
           verb: "Write",
           then: null,
         }
@@ -128,7 +128,7 @@ export function CreateForm({ change: { parent }, ...events }: FormProps<"create"
         </>
       }
       ready={isReady
-        ? { request: { op: "create", path, data: encodeBase64(data) }, verb: "Create", then: path }
+        ? { request: { op: "create", path, data: data.toBase64() }, verb: "Create", then: path }
         : null}
       review={() => (
         <>
@@ -160,7 +160,7 @@ export function PutBackForm({ change: { path, data }, now, ...events }: FormProp
     <Steps
       title="Restore an old version"
       ready={now === null ? null : {
-        request: { op: "set", path, data: encodeBase64(data), czxid: now.czxid, version: now.version },
+        request: { op: "set", path, data: data.toBase64(), czxid: now.czxid, version: now.version },
         verb: "Write",
         then: null,
       }}

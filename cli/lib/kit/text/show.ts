@@ -58,17 +58,13 @@ export function showText(text: string): string {
   return unsafe.test(text) ? escapeText(text) : text;
 }
 
-/** Encodes data as base64 on one line. */
-export function toBase64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64");
-}
-
 /** @returns The bytes; null if Java's basic decoder would not accept the text. */
 export function fromBase64(text: string): Uint8Array | null {
-  if (!/^[A-Za-z0-9+/]*={0,2}$/.test(text)) return null;
-  const unpadded = text.replace(/=+$/, "");
-  if (unpadded.length % 4 === 1 || (unpadded.length !== text.length && text.length % 4 !== 0)) return null;
-  return new Uint8Array(Buffer.from(unpadded, "base64"));
+  try {
+    return /\s/.test(text) ? null : Uint8Array.fromBase64(text);
+  } catch {
+    return null;
+  }
 }
 
 const edge = "+-------------------------------------------------+";

@@ -37,5 +37,5 @@ function readPassword(file: string): string | undefined {
 }
 
 function makePassword(): string {
-  return crypto.getRandomValues(Buffer.alloc(24)).toString("hex");
+  return crypto.getRandomValues(new Uint8Array(24)).toHex();
 }

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { buildDataViews, decodeBase64, formatForDiff } from "../../../../cli/console/web/data_view.ts";
-import { encodeBase64 } from "../../../../src/base/bytes.ts";
+import { buildDataViews, formatForDiff } from "../../../../cli/console/web/data_view.ts";
 import { indentJson } from "../../../../cli/console/web/indent_json.ts";
 
 const read = (data: string | number[]) =>
@@ -93,9 +92,4 @@ describe("a diff", () => {
     const [, now] = await formatForDiff(new Uint8Array(20_000), new Uint8Array(20_000).fill(1));
     expect(now).toEndWith(`\n… ${20_000 - 16 * 1024} more bytes differ`);
   });
-});
-
-test("text survives base64", () => {
-  const text = "ünï\0 \u{1f600}";
-  expect(new TextDecoder().decode(decodeBase64(encodeBase64(new TextEncoder().encode(text))))).toBe(text);
 });

@@ -5,7 +5,7 @@ import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import { hasIpv6 } from "../../../kit/ipv6.ts";
 import { runProcess, startProcess } from "../../../kit/process.ts";
 import { makeTempDir } from "../../../kit/temporary.ts";
-import { isQuickRun, slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/quick_run.ts";
 
 const main = join(import.meta.dir, "../../../../cli/main.ts");
 const directory = makeTempDir();
@@ -89,7 +89,7 @@ describe("zoon server", () => {
     expect(code).toBe(1);
   });
 
-  test.skipIf(isQuickRun || !hasIpv6)(
+  slowTest.skipIf(!hasIpv6)(
     "warns if another program answers at localhost on its port",
     async () => {
       const port = await freePort();

@@ -1,4 +1,3 @@
-import "reflect-metadata/lite";
 import { beforeEach, describe, expect, spyOn, test } from "bun:test";
 import { slowTest } from "../../../../kit/quick_run.ts";
 import { createPrivateKey, X509Certificate } from "node:crypto";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { fromBase64, hexDump, showData, showText, toBase64 } from "../../../../../cli/lib/kit/text/show.ts";
+import { fromBase64, hexDump, showData, showText } from "../../../../../cli/lib/kit/text/show.ts";
 import { splitLine } from "../../../../../cli/shell/words.ts";
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
@@ -37,7 +37,7 @@ test("showText() leaves harmless text alone", () => {
 
 test("base64 goes both ways and refuses what Java's basic decoder refuses", () => {
   for (const text of ["", "a", "ab", "abc", "\x00\xff"]) {
-    expect(fromBase64(toBase64(utf8(text)))).toEqual(utf8(text));
+    expect(fromBase64(utf8(text).toBase64())).toEqual(utf8(text));
   }
   expect(fromBase64("YQ")).toEqual(utf8("a"));
   for (const bad of ["Y", "YQ=", "Y Q=", "YQ===", "Y-_="]) expect(fromBase64(bad)).toBeNull();

@@ -8,7 +8,7 @@ import { readWords } from "../../../../../cli/setup/completion/read_words.ts";
 import { findExpectedShellWord } from "../../../../../cli/shell/command.ts";
 import { runProcessSync } from "../../../../kit/process.ts";
 import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
-import { isQuickRun, slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/quick_run.ts";
 
 const main = join(import.meta.dir, "../../../../../cli/main.ts");
 const zoon = (...words: string[]) => runProcessSync([process.execPath, main, ...words]);
@@ -22,7 +22,7 @@ describe("zoon completion", () => {
     }
   });
 
-  test.skipIf(isQuickRun || Bun.which("bash") === null)(
+  slowTest.skipIf(Bun.which("bash") === null)(
     "works in a Bash without the package bash-completion",
     () => {
       const script = `zoon() { "$BUN" "$MAIN" "$@"; }; eval "$(zoon completion bash)"
@@ -35,7 +35,7 @@ describe("zoon completion", () => {
     },
   );
 
-  test.skipIf(isQuickRun || Bun.which("bash") === null)(
+  slowTest.skipIf(Bun.which("bash") === null)(
     "calls the program that was typed, also below ~",
     () => {
       const home = makeTempDir(makeTempPath("with a space"));
@@ -53,7 +53,7 @@ describe("zoon completion", () => {
     },
   );
 
-  test.skipIf(isQuickRun || Bun.which("zsh") === null)(
+  slowTest.skipIf(Bun.which("zsh") === null)(
     "the help's line for Zsh works for a new user, and writes only into the home directory",
     () => {
       const [line] = /(?<=\$ ).*completion zsh.*/.exec(zoon("completion", "--help").out)!;
