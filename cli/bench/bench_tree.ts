@@ -17,7 +17,7 @@ import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { keyPath, listDirectories } from "./load/layout.ts";
 import { getOperation, needsKeys } from "./load/operations.ts";
-import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
+import { findAddedWaitMs, type LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
 import type { Target } from "./target.ts";
 import { checkDataSize, chooseMaxWritesInFlight } from "../lib/connect/large_requests.ts";
@@ -167,7 +167,7 @@ export class BenchTree {
 
   #open() {
     return openSession(this.hosts, { sessionTimeoutMs: this.#load.sessionTimeoutMs }, {
-      timeoutMs: connectTimeoutMs + findDiskWaitMs(this.#load),
+      timeoutMs: connectTimeoutMs + findAddedWaitMs(this.#load),
     });
   }
 }

@@ -19,6 +19,7 @@ Examples:
   $ zoon bench --goal 'p99<5ms'
   $ zoon bench --servers 1,3,5 --html size.html
   $ zoon bench --servers 3 --fsync-delay 0,2ms,10ms --rate 300
+  $ zoon bench --servers 3 --network-delay 0,2ms,30ms --mix lock
   $ zoon bench --servers 3 --vary forceSync=yes,no --mix set --rate 300
   $ zoon bench --servers 3 --fault kill:leader@3s
   $ zoon bench --mix lock --connections 2,10,50

@@ -11,10 +11,15 @@ export function warnAboutUnusedFlags(flags: BenchFlags, mix: readonly MixPart[])
     ...!operations.some(hasValues) && { "value-size": valueSize },
     ...!operations.some(needsKeys) && { keys, distribution, depth },
   };
-  return Object.entries(unused).filter(([, value]) => value).map(([flag]) =>
+  const remarks = Object.entries(unused).filter(([, value]) => value).map(([flag]) =>
     `--${flag} has no effect on --mix ${operations.join()}.` +
     (flag === "in-flight" ? " For more load, raise --connections." : "")
   );
+  const isAlone = flags.servers?.every((count) => count === 1) && !flags.observers?.some(Boolean);
+  if (isAlone && flags.networkDelay?.some(Boolean)) {
+    remarks.push("--network-delay has no effect on one server: clients stay next to their server.");
+  }
+  return remarks;
 }
 
 /**

@@ -57,6 +57,7 @@ export const listFlags = [
   "--servers",
   "--observers",
   "--fsync-delay",
+  "--network-delay",
   "--vary",
   "--value-size",
   "--keys",
@@ -86,13 +87,17 @@ export function parseServerCount(text: string): number {
   throw new InvalidArgumentError("Expected the number of servers to start. Name running servers with -s.");
 }
 
-/**
- * Parses a delay such as `0` or `2ms`. It must be whole milliseconds, the resolution of the servers' timers.
- */
-export function parseFsyncDelay(text: string): number {
-  if (/\.\d+ ?ms/.test(text)) throw new InvalidArgumentError("Expected a whole number of milliseconds.");
-  return /^0(m?s)?$/.test(text) ? 0 : createMillisecondsParser(fsyncDelayMs.max)(text);
+/** @returns A parser of a delay in whole milliseconds, such as `0` or `2ms`. */
+function createDelayParser(maxMs: number): (text: string) => number {
+  return (text) => {
+    if (/\.\d+ ?ms/.test(text)) throw new InvalidArgumentError("Expected a whole number of milliseconds.");
+    return /^0(m?s)?$/.test(text) ? 0 : createMillisecondsParser(maxMs)(text);
+  };
 }
+
+export const parseFsyncDelay = createDelayParser(fsyncDelayMs.max);
+/** The limit is above any round trip on Earth. */
+export const parseNetworkDelay = createDelayParser(500);
 
 /** Parses a zoo.cfg key and the values to compare, such as `forceSync=yes,no`. */
 export function parseVaryFlag(text: string, earlier?: unknown): { key: string; values: readonly string[] } {

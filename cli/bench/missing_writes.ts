@@ -6,7 +6,7 @@ import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
 import type { Bench } from "./bench.ts";
 import { createdDirectoryPath, keyPath } from "./load/layout.ts";
 import { CounterKind } from "./load/ledger.ts";
-import { findDiskWaitMs } from "./load/plan.ts";
+import { findAddedWaitMs } from "./load/plan.ts";
 import type { Outcome } from "./outcome.ts";
 import { maxOf, sumOf } from "./statistics.ts";
 
@@ -38,7 +38,7 @@ export async function findMissingWrites(bench: Bench, outcome: Outcome): Promise
   const { hosts, chroot, servers: addresses } = bench.target;
   const { path } = await bench.prepare(outcome.load);
   const { sessionTimeoutMs } = outcome.load;
-  const timeoutMs = connectTimeoutMs + findDiskWaitMs(outcome.load);
+  const timeoutMs = connectTimeoutMs + findAddedWaitMs(outcome.load);
   const wait = { timeoutMs: bench.stopped ? timeoutMs : timeoutMs + recoveryMs, evenIfRefused: true };
   const isBack = await openSession(hosts, { sessionTimeoutMs }, wait).then((client) => client.close()).then(
     () => true,

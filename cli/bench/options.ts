@@ -13,6 +13,7 @@ import {
   parseFsyncDelay,
   parseGoalFlag,
   parseMixFlag,
+  parseNetworkDelay,
   parsePercentFlag,
   parseServerCount,
   parseSizeRange,
@@ -70,7 +71,7 @@ export function defineFlags() {
     )
     .option("--kill-leader", "kill the leader halfway through the run")
     .optionsGroup(
-      "Local servers (to compare values, give a list such as 3,5 to --servers,\n--observers or --fsync-delay):",
+      "Local servers (to compare values, give a list such as 3,5 to --servers,\n--observers, --fsync-delay or --network-delay):",
     )
     .addOption(serversOption())
     .option(
@@ -82,6 +83,11 @@ export function defineFlags() {
       "--fsync-delay <time>",
       "add this delay to each fsync, such as 2ms",
       createListParser(parseFsyncDelay),
+    )
+    .option(
+      "--network-delay <time>",
+      "add this round trip between the servers, such as 2ms",
+      createListParser(parseNetworkDelay),
     )
     .option("--set <key=value>", "set a zoo.cfg key; may be repeated", collect)
     .option("--vary <key=values>", "compare values of a zoo.cfg key, such as forceSync=yes,no", parseVaryFlag)

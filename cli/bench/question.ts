@@ -8,8 +8,9 @@ import { warnAboutUnusedFlags, warnIfThousandsSeparator } from "./flag_warnings.
 import type { Fault, List } from "./flags.ts";
 import { appliesToOperation, chooseInFlight, type Goal } from "./goal.ts";
 import { buildReadWriteMix, defaultMix, isLock, mustRunAlone } from "./load/operations.ts";
-import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
+import { findAddedWaitMs, type LoadPlan } from "./load/plan.ts";
 import { tickMs } from "./load/tick.ts";
+import { checkQuorumHolds } from "./network_delay.ts";
 import { maxOf } from "./statistics.ts";
 
 /** One configuration to measure: a set of servers and a load. */
@@ -35,13 +36,14 @@ export interface Question extends Method {
 /** @throws {CliError} If the flags contradict each other. */
 export function readQuestion(flags: BenchFlags): Question {
   const { connections = [50], valueSize = [{ min: 100, max: 100 }], keys = [1000], rate } = flags;
-  const { servers, observers, fsyncDelay = [0], set = [], vary, against } = flags;
+  const { servers, observers, fsyncDelay = [0], networkDelay, set = [], vary, against } = flags;
   const mix = flags.mix ?? (flags.readRatio === undefined ? defaultMix : buildReadWriteMix(flags.readRatio));
   const inFlight = mustRunAlone(mix[0].operation) ? flags.inFlight?.map(() => 1) : flags.inFlight;
   const lists = Object.entries<List<unknown> | undefined>({
     servers,
     observers,
     "fsync-delay": fsyncDelay,
+    "network-delay": networkDelay,
     vary: vary?.values.map((value) => maskIfSecret(vary.key, value)),
     connections,
     "in-flight": inFlight,
@@ -69,6 +71,7 @@ export function readQuestion(flags: BenchFlags): Question {
       servers: of(servers),
       ...observers && { observers: of(observers) },
       fsyncDelayMs: of(fsyncDelay),
+      ...networkDelay && { networkDelayMs: of(networkDelay) },
       set: settings,
     };
     return {
@@ -86,7 +89,7 @@ export function readQuestion(flags: BenchFlags): Question {
       rate: rate === undefined ? null : of(rate),
       sessionTimeoutMs: Math.max(
         1000,
-        flags.sessionTimeout ?? Math.max(10_000, 2 * findDiskWaitMs({ ensemble })),
+        flags.sessionTimeout ?? Math.max(10_000, 2 * findAddedWaitMs({ ensemble })),
       ),
       seed,
       workers: flags.workers ?? 1,
@@ -131,7 +134,7 @@ function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: M
     const shortestMs = Math.max(
       200,
       10_000 / (rate ?? Infinity),
-      10 * (ensemble?.fsyncDelayMs ?? 0),
+      10 * ((ensemble?.fsyncDelayMs ?? 0) + (ensemble?.networkDelayMs ?? 0)),
       connections / 4,
     );
     if (ops !== null) return Math.min(5, ops / (10 * connections * inFlight));
@@ -196,6 +199,7 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   const forOwn = {
     "--observers": flags.observers,
     "--fsync-delay": flags.fsyncDelay,
+    "--network-delay": flags.networkDelay,
     "--set": flags.set,
     "--vary": vary,
     "--base-port": flags.basePort,
@@ -213,6 +217,7 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
 
 function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader, inFlight = [] }: BenchFlags): void {
   const { mix, workers, connections, durationMs } = load;
+  if (load.ensemble) checkQuorumHolds(load.ensemble);
   const [{ operation }] = mix;
   const other = rate ? "rate" : goal ? "goal" : fault ? "fault" : killLeader && "kill-leader";
   if (mustRunAlone(operation) && other !== undefined) {

@@ -2,7 +2,7 @@
 import { measureRequests } from "./figures.ts";
 import { inFlightMax } from "./load/layout.ts";
 import { isLock } from "./load/operations.ts";
-import { findDiskWaitMs, type LoadPlan, maskSetting } from "./load/plan.ts";
+import { findAddedWaitMs, type LoadPlan, maskSetting } from "./load/plan.ts";
 import type { Tally } from "./load/tally.ts";
 import type { OutageFigures } from "./outage.ts";
 import type { Outcome } from "./outcome.ts";
@@ -142,10 +142,10 @@ function computeCpuUse(outcome: Outcome, all: Tally) {
 
 /**
  * @returns The time without a success that the run itself does not explain. An open loop pauses between
- *   requests, and `--fsync-delay` holds them up.
+ *   requests, and an added delay holds them up.
  */
 function computeOutageThresholdMs(load: LoadPlan): number {
-  return remarkableMs + findDiskWaitMs(load) + (load.rate === null ? 0 : 1000 * load.workers / load.rate);
+  return remarkableMs + findAddedWaitMs(load) + (load.rate === null ? 0 : 1000 * load.workers / load.rate);
 }
 
 /** @returns Why the run is incomplete or its figures are invalid; null if there is no such problem. */

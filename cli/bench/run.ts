@@ -23,6 +23,7 @@ import { Faults, type LocalEnsemble } from "./faults.ts";
 import { chooseInFlight, findHighestRate, judgeAgainstGoal } from "./goal.ts";
 import { Interruption } from "./interruption.ts";
 import type { EnsemblePlan, LoadPlan } from "./load/plan.ts";
+import { checkTimers } from "./network_delay.ts";
 import { planRound, type Question, readQuestion, type Variant } from "./question.ts";
 import { formatCsv } from "./report/formats.ts";
 import { LiveLine } from "./report/live_line.ts";
@@ -53,6 +54,8 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
   const question = preset?.question ?? readQuestion(flags);
   checkHtmlFileWritable(flags);
   for (const { load } of question.variants) if (load.ensemble && mustKeepTls(flags)) checkTls(load.ensemble);
+  const delaysMs = flags.networkDelay?.filter((ms) => ms > 0) ?? [];
+  if (delaysMs.length > 0) await checkTimers(Math.min(...delaysMs));
   // With CSV output, remarks go to standard error anyway.
   if (!flags.csv) { for (const remark of question.remarks) writeErr(`zoon: ${remark}\n`); }
   using interruption = new Interruption();
@@ -228,11 +231,16 @@ class Run {
   }
 
   /** The ensembles of a list run at the same time, so only the first can have `--base-port`. */
-  #startServers({ servers, observers = 0, set }: EnsemblePlan): ChildEnsemble {
+  #startServers({ servers, observers = 0, networkDelayMs = 0, set }: EnsemblePlan): ChildEnsemble {
     const { dataDir, basePort } = this.#flags;
     if (dataDir !== undefined) makeDirectory(dataDir);
     return new ChildEnsemble({
-      words: [String(servers), `--observers=${observers}`, ...set.map((setting) => `--set=${setting}`)],
+      words: [
+        String(servers),
+        `--observers=${observers}`,
+        `--peer-delay-ms=${networkDelayMs}`,
+        ...set.map((setting) => `--set=${setting}`),
+      ],
       basePort: this.entries.length === 0 ? basePort : 0,
       dataDir: makeTemporaryDirectory(dataDir),
       isTemporary: true,

@@ -84,6 +84,7 @@ const run = z.object({
       servers: amount,
       observers: amount.optional(),
       fsyncDelayMs: amount,
+      networkDelayMs: amount.optional(),
       // Earlier releases saved secrets as they were typed.
       set: z.array(z.string().transform(maskSetting)).readonly(),
     }).optional(),

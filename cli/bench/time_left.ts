@@ -1,5 +1,5 @@
 /** Estimates how long a run will still take. */
-import { findDiskWaitMs, type LoadPlan } from "./load/plan.ts";
+import { findAddedWaitMs, type LoadPlan } from "./load/plan.ts";
 import type { Interval } from "./outcome.ts";
 import { planRound, type Question } from "./question.ts";
 import type { TimeLeft } from "./report/live_line.ts";
@@ -89,6 +89,6 @@ export class RunClock {
     const { variants, rounds } = this.#question;
     const round = Math.floor(turn / variants.length) + 1;
     const load = planRound(orderForRound(variants, round)[turn % variants.length].load, rounds, round);
-    return load.warmUpMs + (load.ops === null ? load.durationMs : 0) + findDiskWaitMs(load);
+    return load.warmUpMs + (load.ops === null ? load.durationMs : 0) + findAddedWaitMs(load);
   }
 }

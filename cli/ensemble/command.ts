@@ -110,6 +110,7 @@ export function defineEnsembleCommand() {
     .option("--exit-with-parent", "stop when the parent process ends")
     .addOption(new Option("--exit-with-stdin").hideHelp())
     .addOption(new Option("--temporary").hideHelp())
+    .addOption(new Option("--peer-delay-ms <n>").argParser(Number).hideHelp())
     .addHelpText("after", more)
     .action(async (n, flags) => {
       if (line.job === undefined) return await (await import("./run.ts")).runEnsemble(n, flags);

@@ -12,4 +12,6 @@ export interface EnsembleFlags {
   readonly exitWithStdin?: true;
   /** Hidden: also remove the directory when standard input closes. */
   readonly temporary?: true;
+  /** Hidden, for `zoon bench --network-delay`: added to each round trip between the servers. */
+  readonly peerDelayMs?: number;
 }

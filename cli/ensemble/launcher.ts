@@ -34,6 +34,7 @@ export interface LauncherOptions {
   readonly dataDir: string;
   /** The command that starts this program. */
   readonly command: readonly string[];
+  readonly serverFlags?: readonly string[];
   readonly display: Display;
   /** Called before each start of a server, since the user may have removed its directory. */
   writeMissingFiles(server: PlannedServer): void;
@@ -57,9 +58,9 @@ export class Launcher {
 
   constructor(options: LauncherOptions) {
     this.#options = options;
-    const { layout, dataDir, command } = options;
+    const { layout, dataDir, command, serverFlags = [] } = options;
     const servers = layout.nodes.map((plan) =>
-      new ServerProcess(plan, serverPaths(dataDir, plan.id), command, {
+      new ServerProcess(plan, serverPaths(dataDir, plan.id), { command, flags: serverFlags }, {
         onStart: () => options.writeMissingFiles(plan),
         onReady: () => this.#monitor.checkNow(plan.id),
         onEnd: (reason) => this.#monitor.onProcessEnd(plan.id, reason),

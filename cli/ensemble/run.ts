@@ -95,6 +95,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     dataDir,
     display,
     command: getOwnCommand(),
+    serverFlags: flags.peerDelayMs ? [`--peer-delay-ms=${flags.peerDelayMs}`] : [],
     writeMissingFiles: (server) => writeMissingFiles(dataDir, layout, server, settings),
   });
   const interrupts = new StopRequests();

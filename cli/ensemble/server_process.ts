@@ -28,11 +28,11 @@ export class ServerProcess extends LocalServer {
   /** Resumes a paused server if this program is killed. */
   #guard: ChildProcess | undefined;
 
-  /** @param command The command that starts this program. */
+  /** @param program The command that starts this program, and more flags of `zoon server`. */
   constructor(
     plan: PlannedServer,
     paths: ServerPaths,
-    command: readonly string[],
+    { command, flags }: Record<"command" | "flags", readonly string[]>,
     events: ServerProcessEvents,
   ) {
     super({
@@ -42,7 +42,9 @@ export class ServerProcess extends LocalServer {
       logFile: paths.log,
       ports: { client: plan.clientPort, quorum: plan.quorumPort, election: plan.electionPort },
     }, {
-      command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent", "--faults-by-stdin"],
+      command: (
+        zooCfg,
+      ) => [...command, "server", zooCfg, "--exit-with-parent", "--faults-by-stdin", ...flags],
       hasInput: true,
       isDetached: true,
       onEnd: (how, sent, exitCode) => {

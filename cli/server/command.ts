@@ -56,6 +56,7 @@ export function defineServerCommand() {
     .option("--json", "print the ready line as one JSON object")
     .option("--exit-with-parent", "stop when the parent process ends")
     .addOption(new Option("--faults-by-stdin").hideHelp())
+    .addOption(new Option("--peer-delay-ms <n>").argParser(Number).hideHelp())
     // Has no effect. zkServer.sh passes it, for watchdogs that search the list of processes.
     .addOption(new Option("--main-class <name>").hideHelp())
     .addHelpText("after", more)

@@ -15,6 +15,8 @@ export interface ServeOptions extends Pick<ServerEnvironment, "stopAsked" | "onR
   readonly workers?: WorkersOptions;
   /** True in a local ensemble: commands on stdin can then partition the server, or slow its disk. */
   readonly takesFaults?: boolean;
+  /** With `takesFaults`: added to each round trip to another server. */
+  readonly networkDelayMs?: number;
 }
 
 /**
@@ -26,7 +28,7 @@ export interface ServeOptions extends Pick<ServerEnvironment, "stopAsked" | "onR
 export async function serve(
   config: ServerConfig,
   logger: Logger,
-  { workers, takesFaults, stopAsked, onRole }: ServeOptions = {},
+  { workers, takesFaults, networkDelayMs, stopAsked, onRole }: ServeOptions = {},
 ): Promise<RunningServer> {
   const certificates = makeExpiryWarnings(config, logger);
   const { tls, ensemble, http: ports } = config;
@@ -45,7 +47,7 @@ export async function serve(
     new (await import("./network/http_ports.ts")).HttpPorts(ports, logger, certificates);
   const healthy: ServerEnvironment = { ...here, peerNetwork: peers, certificates, stopAsked, onRole };
   const world = takesFaults
-    ? (await import("./faults/fault_orders.ts")).withFaultInjection(healthy)
+    ? (await import("./faults/fault_orders.ts")).withFaultInjection(healthy, networkDelayMs)
     : healthy;
   const server = workers === undefined
     ? await startServer(config, world)

@@ -7,6 +7,7 @@
  * accepted and gets no bytes.
  */
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { DelayLine } from "../io/faults/delay_line.ts";
 import { HandshakeRewriter } from "./handshake_rewriter.ts";
 import { clients, type Link, link, type Place } from "./links.ts";
 
@@ -29,10 +30,7 @@ class Lane {
   #open = false;
   #blocked = false;
   #full = false;
-  #ended = false;
-  /** Chunks held back by a delay or a blocked link. A single queue preserves their order. */
-  readonly #held: { readonly bytes: Uint8Array; readonly dueMs: number }[] = [];
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #line = new DelayLine(() => !this.#blocked);
 
   constructor(source: Socket, sink: Socket, way: Link, rewriter?: HandshakeRewriter) {
     this.#source = source;
@@ -41,18 +39,15 @@ class Lane {
     source.on("data", (chunk: Uint8Array) => {
       const bytes = rewriter?.take(chunk) ?? chunk;
       if (bytes.length === 0) return;
-      if (!this.#blocked && this.delayMs === 0 && this.#held.length === 0) return this.#forward(bytes);
-      this.#held.push({ bytes: new Uint8Array(bytes), dueMs: performance.now() + this.delayMs });
-      this.#forwardDueChunks();
+      if (this.#line.isClear(this.delayMs)) return this.#forward(bytes);
+      const copy = new Uint8Array(bytes);
+      this.#line.add(this.delayMs, () => this.#forward(copy));
     });
     sink.on("drain", () => {
       this.#full = false;
       this.#pauseOrResumeSource();
     });
-    const end = () => {
-      this.#ended = true;
-      this.#forwardDueChunks();
-    };
+    const end = () => this.#line.add(0, () => sink.destroyed || sink.end(() => sink.destroy()));
     source.on("error", end);
     source.on("end", end);
     source.on("close", end);
@@ -61,7 +56,7 @@ class Lane {
   set blocked(blocked: boolean) {
     if (this.#blocked === blocked) return;
     this.#blocked = blocked;
-    this.#forwardDueChunks();
+    this.#line.deliverDue();
     this.#pauseOrResumeSource();
   }
 
@@ -83,21 +78,6 @@ class Lane {
     if (this.#source.destroyed) return;
     if (!this.#open || this.#blocked || this.#full) this.#source.pause();
     else this.#source.resume();
-  }
-
-  /** Forwards the chunks that are due. If the source has closed, closes the target after the last chunk. */
-  #forwardDueChunks(): void {
-    clearTimeout(this.#timer);
-    if (this.#blocked) return;
-    while (this.#held.length > 0) {
-      const waitMs = this.#held[0].dueMs - performance.now();
-      if (waitMs > 0) {
-        this.#timer = setTimeout(() => this.#forwardDueChunks(), waitMs);
-        return;
-      }
-      this.#forward(this.#held.shift()!.bytes);
-    }
-    if (this.#ended && !this.#sink.destroyed) this.#sink.end(() => this.#sink.destroy());
   }
 }
 

@@ -49,7 +49,7 @@ export interface ConnectionOptions {
   readonly servers: readonly ServerAddress[];
   readonly sessionTimeoutMs: number;
   /** Extra time for opening a session on a slow disk (default: 0). */
-  readonly diskWaitMs?: number;
+  readonly addedWaitMs?: number;
   /** Maximum number of requests in flight. */
   readonly inFlightMax: number;
   /** Total number of connections in the run. */
@@ -154,7 +154,7 @@ export class BenchConnection {
    */
   get #extraOpenMs(): number {
     const syncMs = this.#state === "loggingIn" && this.#opened !== null ? this.#session.timeoutMs : 0;
-    return syncMs + (this.#options.diskWaitMs ?? 0);
+    return syncMs + (this.#options.addedWaitMs ?? 0);
   }
 
   get inFlight(): number {

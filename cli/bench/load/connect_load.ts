@@ -69,7 +69,7 @@ export class ConnectLoad extends Load {
     const timeout = setTimeout(() => {
       resolve("OPERATIONTIMEOUT");
       connection.abandon();
-    }, waitMaxMs + this.diskWaitMs).unref();
+    }, waitMaxMs + this.addedWaitMs).unref();
     void connection.open().then(() => resolve(null));
     const error = await promise;
     const nowMs = performance.now();

@@ -36,12 +36,12 @@ export class Connections {
   readonly #problem = Promise.withResolvers<string>();
 
   /**
-   * @param diskWaitMs Extra time for a slow disk.
+   * @param addedWaitMs Extra time for a slow disk or network.
    * @throws {Error} Some cannot get a session, or this process may not open that many files.
    */
-  async connect(diskWaitMs: number): Promise<void> {
+  async connect(addedWaitMs: number): Promise<void> {
     const { all } = this;
-    const timeoutMs = connectTimeoutMs + diskWaitMs;
+    const timeoutMs = connectTimeoutMs + addedWaitMs;
     const tooMany = findOpenFilesProblem(all.length, processStatus.openFilesMax());
     if (tooMany !== null) throw new Error(tooMany);
     let [missing, readyMs] = [all.length, performance.now()];

@@ -12,7 +12,7 @@ import { BenchConnection, type ConnectionHost, type ConnectionOptions } from "./
 import { Connections } from "./connections.ts";
 import { type Cue, machineClockMs } from "./cue.ts";
 import { isWrite, isWriteTag, operationNames } from "./operations.ts";
-import { type BenchPlan, chooseSeed, findDiskWaitMs, type Share } from "./plan.ts";
+import { type BenchPlan, chooseSeed, findAddedWaitMs, type Share } from "./plan.ts";
 import { Silences } from "./silences.ts";
 import { Counters, type Tick, tickMs, type WorkerEnd } from "./tick.ts";
 import { Written } from "./written.ts";
@@ -45,8 +45,8 @@ export abstract class Load implements Worker {
   protected readonly plan: BenchPlan;
   protected readonly share: Share;
   protected readonly random: Random;
-  /** See {@link findDiskWaitMs}. */
-  protected readonly diskWaitMs: number;
+  /** See {@link findAddedWaitMs}. */
+  protected readonly addedWaitMs: number;
   protected readonly counters = new Counters();
   protected readonly silences = new Silences();
   /** Successes by index of the server. */
@@ -82,7 +82,7 @@ export abstract class Load implements Worker {
   constructor(plan: BenchPlan, share: Share) {
     this.plan = plan;
     this.share = share;
-    this.diskWaitMs = findDiskWaitMs(plan);
+    this.addedWaitMs = findAddedWaitMs(plan);
     this.random = seededRandom(chooseSeed(plan, share));
     this.served = new Float64Array(plan.servers.length);
   }
@@ -108,7 +108,7 @@ export abstract class Load implements Worker {
   protected onInterval(_nowMs: number): void {}
 
   connect(): Promise<void> {
-    return this.#connections.connect(this.diskWaitMs);
+    return this.#connections.connect(this.addedWaitMs);
   }
 
   close(): Promise<void> {
@@ -173,7 +173,7 @@ export abstract class Load implements Worker {
     return {
       ...this.plan,
       inFlightMax,
-      diskWaitMs: this.diskWaitMs,
+      addedWaitMs: this.addedWaitMs,
       written: this.#written,
       lost: this.#lost,
     };
@@ -301,7 +301,7 @@ export abstract class Load implements Worker {
     this.#quietMs += timerMs;
     if (this.phase === "draining") this.drainedMs += timerMs;
     this.onInterval(nowMs);
-    const [quietMs, drainedMs] = [this.#quietMs - this.diskWaitMs, this.drainedMs - this.diskWaitMs];
+    const [quietMs, drainedMs] = [this.#quietMs - this.addedWaitMs, this.drainedMs - this.addedWaitMs];
     if (this.phase === "draining" && (quietMs > drainQuietMs || drainedMs > drainMaxMs)) this.stop();
     else if (this.share.ops !== null && quietMs > quietMaxMs) {
       this.#problem = `no reply came for ${Math.round(this.#quietMs / 1000)} s`;

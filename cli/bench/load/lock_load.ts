@@ -105,7 +105,7 @@ export class LockLoad extends Load implements ConnectionHost {
   protected buildFinalReport(nowMs: number): Partial<WorkerEnd> {
     // Waiting is not an error while the lock changes hands, but a starved connection must show up in `max`.
     const waitedMs = nowMs - this.oldestPendingMs();
-    if (nowMs - this.#handedOverMs >= overdueMs + this.diskWaitMs) {
+    if (nowMs - this.#handedOverMs >= overdueMs + this.addedWaitMs) {
       for (const { askedMs } of this.#contenders) this.recordUnanswered(this.#tag, askedMs, nowMs);
     } else if (this.phase === "draining" && waitedMs > 0) this.counters.recordWait(this.#tag, waitedMs);
     return {

@@ -156,7 +156,7 @@ export class MixLoad extends Load implements ConnectionHost {
   protected override get maySend(): boolean {
     if (this.#schedule === null || this.phase !== "draining") return super.maySend;
     const lastCallMs = lastCall.minMs + lastCall.latencies * Math.max(...this.#firstLatenciesMs);
-    return this.left > 0 && this.drainedMs < Math.min(lastCallMs, lastCall.maxMs + this.diskWaitMs);
+    return this.left > 0 && this.drainedMs < Math.min(lastCallMs, lastCall.maxMs + this.addedWaitMs);
   }
 
   protected override measureSpanMs(timedMs: number): number | undefined {

@@ -13,6 +13,8 @@ export interface EnsemblePlan {
   /** Number of observers. Set only with `--observers`. */
   readonly observers?: number;
   readonly fsyncDelayMs: number;
+  /** Added to each round trip between the servers. Set only with `--network-delay`. */
+  readonly networkDelayMs?: number;
   /** `key=value` lines for the servers' zoo.cfg. */
   readonly set: readonly string[];
 }
@@ -54,11 +56,11 @@ export interface LoadPlan {
 }
 
 /**
- * @returns What `--fsync-delay` adds to each time limit of the bench. A write waits for two fsyncs, and a
- *   new session needs a write and a sync.
+ * @returns What `--fsync-delay` and `--network-delay` add to each time limit of the bench. A write waits for
+ *   up to two fsyncs and two round trips, and a new session needs a write and a sync.
  */
-export function findDiskWaitMs({ ensemble }: Pick<LoadPlan, "ensemble">): number {
-  return 4 * (ensemble?.fsyncDelayMs ?? 0);
+export function findAddedWaitMs({ ensemble }: Pick<LoadPlan, "ensemble">): number {
+  return 4 * ((ensemble?.fsyncDelayMs ?? 0) + (ensemble?.networkDelayMs ?? 0));
 }
 
 /** One round of a load on one ensemble. Passed between processes as JSON. */

@@ -79,7 +79,7 @@ export function measureDiskBoundWrite({ total: { fsyncMs, operations, cpu }, par
   // A CPU-starved server also reports slow fsyncs. In that case trust only the delay of `--fsync-delay`.
   const isStarved = cpu?.saturated || cpu?.quota?.wasLimit;
   const diskMs = isStarved ? parameters.ensemble?.fsyncDelayMs ?? 0 : fsyncMs;
-  return writeMs > fsyncsPerWriteMax * diskMs
+  return writeMs > fsyncsPerWriteMax * diskMs || diskMs < (parameters.ensemble?.networkDelayMs ?? 0)
     ? undefined
     : { operation: write.operation, writeMs, fsyncMs, diskMs };
 }

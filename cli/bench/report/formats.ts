@@ -113,12 +113,13 @@ export function formatMarkdown(
 
 /**
  * @returns One line for each operation of each result, after a line of titles. Columns are added for the flag
- *   of a series, for a run that was stopped, for the comparison of a list, for the figures of a round, and
- *   for TLS.
+ *   of a series, for a run that was stopped, for the comparison of a list, for the figures of a round,
+ *   for TLS, and for `--network-delay`.
  */
-export function formatCsv({ results, clusters, series, stopped, variants }: Report): string {
+export function formatCsv({ results, clusters, parameters, series, stopped, variants }: Report): string {
   const isList = results[0]?.variant !== undefined;
   const [{ tls }] = clusters;
+  const hasNetworkDelay = parameters.ensemble?.networkDelayMs !== undefined;
   const ofRounds = findRoundFigures(results);
   const rows = results.flatMap((result) =>
     result.operations.map((each) => {
@@ -140,6 +141,8 @@ export function formatCsv({ results, clusters, series, stopped, variants }: Repo
           { ratio: bound(verdict?.ratio), ratio_low: bound(verdict?.low), ratio_high: bound(verdict?.high) },
         ...Object.fromEntries(ofRounds.map(({ name, csv }) => [csv, result[name] ?? null])),
         ...tls && { tls },
+        ...hasNetworkDelay &&
+          { network_delay: readListValue("network-delay", result.parameters ?? parameters) },
       };
     })
   );

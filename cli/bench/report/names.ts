@@ -9,6 +9,7 @@ export function readListValue(flag: string, { ensemble, valueBytes, ...load }: P
   if (flag === "servers") return String(ensemble!.servers);
   if (flag === "observers") return String(ensemble!.observers);
   if (flag === "fsync-delay") return String(ensemble?.fsyncDelayMs ?? 0);
+  if (flag === "network-delay") return String(ensemble?.networkDelayMs ?? 0);
   if (flag === "value-size") return [...new Set(valueBytes)].join("-");
   if (flag === "in-flight") return String(load.inFlight);
   if (flag === "connections" || flag === "keys" || flag === "rate") return String(load[flag]);
@@ -20,7 +21,9 @@ function nameListValue(flag: string, label: string): string {
   if (/^(servers|observers|connections|keys)$/.test(flag)) {
     return `${label} ${label === "1" ? flag.slice(0, -1) : flag}`;
   }
-  return /^(fsync-delay|in-flight|value-size|rate)$/.test(flag) ? `--${flag} ${label}` : `${flag}=${label}`;
+  return /^(fsync-delay|network-delay|in-flight|value-size|rate)$/.test(flag)
+    ? `--${flag} ${label}`
+    : `${flag}=${label}`;
 }
 
 /** Equal values are distinguished by their position in the list. */
@@ -33,13 +36,15 @@ export function nameListValues(flag: string, labels: readonly string[]): string[
 /** @returns `A (…)` and `B (…)`, naming what differs between the runs, or else their files or addresses. */
 export function namePair(runs: readonly Omit<SavedRun, "results">[], sources: readonly string[]): string[] {
   const nameTls = (tls?: boolean) => tls === undefined ? "TLS not recorded" : tls ? "TLS" : "no TLS";
+  const nameDelay = (flag: string, ms?: number) => [flag, nameListValue(flag, ms ? `${ms}ms` : "0")] as const;
   const traits = runs.map(({ parameters: { ensemble }, clusters }) =>
     new Map<string, string>([
       ["product", nameProduct({ clusters }) || "version unknown"],
       ["TLS", differInTls(runs) ? nameTls(clusters[0].tls) : ""],
       ["servers", formatCount(ensemble?.servers ?? clusters[0].servers.length, "server")],
       ["observers", formatCount(ensemble?.observers ?? 0, "observer")],
-      ["delay", nameListValue("fsync-delay", ensemble?.fsyncDelayMs ? `${ensemble.fsyncDelayMs}ms` : "0")],
+      nameDelay("fsync-delay", ensemble?.fsyncDelayMs),
+      nameDelay("network-delay", ensemble?.networkDelayMs),
       ...ensemble?.set.map((setting) => [setting.split("=")[0], setting] as const) ?? [],
     ])
   );

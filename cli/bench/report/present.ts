@@ -60,11 +60,12 @@ function presentBody(
 
 function describeList([first, ...others]: readonly Side[], { list, figure }: Sources, report: Report) {
   const { parameters, clusters: [{ hosts }] } = first;
-  const { servers = 0, observers, fsyncDelayMs, set = [] } = parameters.ensemble ?? {};
+  const { servers = 0, observers, fsyncDelayMs, networkDelayMs, set = [] } = parameters.ensemble ?? {};
   const ensemble = [
     appendTls(list === "servers" ? "Local servers" : formatCount(servers, "local server"), first),
     ...list === "observers" || !observers ? [] : [formatCount(observers, "observer")],
     ...list === "fsync-delay" || fsyncDelayMs === 0 ? [] : [`each fsync delayed by ${fsyncDelayMs} ms`],
+    ...list === "network-delay" || !networkDelayMs ? [] : [`${networkDelayMs} ms apart`],
     ...set.filter((setting) => !setting.startsWith(`${list}=`)),
   ];
   const connections = Math.max(...[first, ...others].map(({ parameters }) => parameters.connections));

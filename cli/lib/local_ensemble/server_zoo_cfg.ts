@@ -15,7 +15,7 @@ export function isOwnKey(key: string): boolean {
  * Short timeouts, as all servers are on one machine. Session timeouts may still be as long as in real
  * ensembles.
  */
-const localSettings: readonly Setting[] = [
+export const localSettings: readonly Setting[] = [
   ["tickTime", "500"],
   ["initLimit", "20"],
   ["syncLimit", "6"],

@@ -32,4 +32,5 @@ export type ServerFlags =
     readonly consoleWrite?: true;
     /** Accept commands on stdin that isolate the server or slow its disk. Local ensembles use this. */
     readonly faultsByStdin?: true;
+    readonly peerDelayMs?: number;
   };

@@ -74,6 +74,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     server = await serve(config, logger, {
       workers,
       takesFaults: flags.faultsByStdin,
+      networkDelayMs: flags.peerDelayMs,
       stopAsked: stopStart.signal,
       onRole: (mode) => service.onRole(mode),
     });

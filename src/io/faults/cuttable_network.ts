@@ -16,18 +16,25 @@ import type {
   SocketEvents,
   TlsUse,
 } from "../../base/network.ts";
+import { sleepExactly } from "./delay_line.ts";
+import { DelayedSocket } from "./delayed_socket.ts";
 
 /** The network to the other servers, with a switch that simulates a partition. */
 export class CuttableNetwork implements Network {
   readonly #network: Network;
+  readonly #roundTripMs: number;
   readonly #links = new Set<Link>();
   /** Called when the partition heals. */
   readonly #dialling: (() => void)[] = [];
   #isCut = false;
 
-  /** @param network The real network. */
-  constructor(network: Network) {
+  /**
+   * @param network The real network.
+   * @param roundTripMs Added to each round trip. The other servers must add the same.
+   */
+  constructor(network: Network, roundTripMs = 0) {
     this.#network = network;
+    this.#roundTripMs = roundTripMs;
   }
 
   get handshakes(): HandshakeCounts | undefined {
@@ -55,7 +62,13 @@ export class CuttableNetwork implements Network {
     sharing?: PortSharing,
     tls?: TlsUse,
   ): Promise<Listener> {
-    return this.#network.listen(host, port, (socket) => this.#createLink(socket, accept), sharing, tls);
+    return this.#network.listen(
+      host,
+      port,
+      this.#delay((socket) => this.#createLink(socket, accept)),
+      sharing,
+      tls,
+    );
   }
 
   resolve(host: string): Promise<readonly string[]> {
@@ -68,10 +81,17 @@ export class CuttableNetwork implements Network {
     timeoutMs: number,
     open: (socket: Socket) => SocketEvents,
   ): Promise<Socket> {
+    // TCP's handshake takes a round trip.
+    if (this.#roundTripMs > 0) await sleepExactly(this.#roundTripMs);
     const leftMs = this.#isCut ? await this.#waitForHeal(timeoutMs) : timeoutMs;
     if (leftMs <= 0) throw new Error(`Cannot connect to ${host}:${port}: cut off from the other servers`);
     let link: Link | undefined;
-    await this.#network.dial(host, port, leftMs, (socket) => link = this.#createLink(socket, open));
+    await this.#network.dial(
+      host,
+      port,
+      leftMs,
+      this.#delay((socket) => link = this.#createLink(socket, open)),
+    );
     return link!;
   }
 
@@ -83,6 +103,12 @@ export class CuttableNetwork implements Network {
       setTimeout(done, Math.max(0, timeoutMs));
     });
     return this.#isCut ? 0 : timeoutMs - (performance.now() - startMs);
+  }
+
+  #delay(open: (socket: Socket) => SocketEvents): (socket: Socket) => SocketEvents {
+    return this.#roundTripMs === 0
+      ? open
+      : (socket) => new DelayedSocket(socket, this.#roundTripMs / 2, open);
   }
 
   #createLink(socket: Socket, open: (socket: Socket) => SocketEvents): Link {

@@ -9,8 +9,11 @@ import { CuttableNetwork } from "./cuttable_network.ts";
 import { watchParentPipe } from "../process/parent_process.ts";
 import { FsyncDelay } from "./slow_disk.ts";
 
-/** @returns The same environment, with a disk and a peer network whose faults are controlled by stdin. */
-export function withFaultInjection(world: ServerEnvironment): ServerEnvironment {
+/**
+ * @param networkDelayMs Added to each round trip to another server.
+ * @returns The same environment, with a disk and a peer network whose faults are controlled by stdin.
+ */
+export function withFaultInjection(world: ServerEnvironment, networkDelayMs = 0): ServerEnvironment {
   const delay = new FsyncDelay();
   let peers: CuttableNetwork | undefined;
   let isCut = false;
@@ -26,7 +29,7 @@ export function withFaultInjection(world: ServerEnvironment): ServerEnvironment 
     ...world,
     disk: delay.wrapDiskWithDelay(world.disk),
     peerNetwork: (memberHosts) => {
-      peers = new CuttableNetwork(world.peerNetwork?.(memberHosts) ?? world.network);
+      peers = new CuttableNetwork(world.peerNetwork?.(memberHosts) ?? world.network, networkDelayMs);
       peers.setCut(isCut);
       return peers;
     },

@@ -26,9 +26,8 @@ export function createMillisecondsParser(max: number): (text: string) => number 
   return (text) => {
     const value = parseDuration(text, "ms") ?? -1;
     if (value < 1 || value > max) {
-      throw new InvalidArgumentError(
-        `It must be a whole number of milliseconds from 1 to ${max}, or a time such as 5s.`,
-      );
+      const seconds = max < 5000 ? "" : ", or a time such as 5s";
+      throw new InvalidArgumentError(`It must be a whole number of milliseconds from 1 to ${max}${seconds}.`);
     }
     return value;
   };

@@ -76,6 +76,21 @@ test("the bench starts servers for each size, with the keys and the disk that we
   expect(run.files()).toEqual([]);
 });
 
+test("the bench puts its servers apart, and each form of the report says so", async () => {
+  const apart =
+    `bench --servers 2 --network-delay 80ms --mix set --connections 2 --keys 2 --warmup 0 --ops 4`;
+  const runs = ["", "--markdown", "--csv", "--json"].map((form) =>
+    start(`${apart} ${form}`.trim(), ...patientFlags)
+  );
+  await Promise.all(runs.map(({ ended }) => ended));
+  const [text, markdown, csv, json] = runs.map(({ out }) => out);
+  expect(JSON.parse(json).parameters.ensemble.networkDelayMs).toBe(80);
+  for (const form of [text, markdown]) expect(form).toContain("2 local servers, 80 ms apart");
+  const [titles, cells] = csv.split("\n").map((line) => line.split(","));
+  expect(cells[titles.indexOf("network_delay")]).toBe("80");
+  expect(Number(cells[titles.indexOf("p50_ms")])).toBeGreaterThanOrEqual(80);
+});
+
 test("the bench compares ensembles with and without observers", async () => {
   const run = start(`bench --servers 1 --observers 0,1 --ops 30 ${brief}`, ...patientFlags);
   await run.ended;

@@ -30,6 +30,8 @@ test.each<[string, object]>([
     "--servers 5 --observers 2 --fsync-delay 3ms --set a=1",
     { ensemble: { servers: 5, observers: 2, fsyncDelayMs: 3, set: ["a=1"] } },
   ],
+  ["--servers 3 --network-delay 2ms", { ensemble: { networkDelayMs: 2 } }],
+  ["--servers 3 --network-delay 500ms --set syncLimit=2", { ensemble: { networkDelayMs: 500 } }],
   ["--servers 1 --set a=1 --vary b=2,3", { ensemble: { set: ["a=1", "b=2"] } }],
 ])("the load of %s", (words, load) => {
   expect(ask(words).variants[0].load).toMatchObject(load);
@@ -47,6 +49,13 @@ test.each<[string, object]>([
     list: "fsync-delay",
     variants: [{ label: "1ms" }, { label: "3ms" }],
   }],
+  ["--servers 3 --network-delay 0,2ms", {
+    list: "network-delay",
+    variants: [{ label: "0" }, { label: "2ms" }],
+  }],
+  ["--servers 1 --network-delay 2ms", { remarks: [expect.stringContaining("no effect on one server")] }],
+  ["--servers 1,3 --network-delay 2ms", { remarks: [] }],
+  ["--servers 1 --observers 1 --network-delay 2ms", { remarks: [] }],
   ["--servers 3 --vary snapCount=1,500", {
     list: "snapCount",
     remarks: [expect.stringMatching(/^snapCount=1,500 is/)],
@@ -78,8 +87,20 @@ test.each([
   ["--servers 3 --set a=1 --vary a=2,3", "--set and --vary both name a:"],
   ["--servers 3 --set peerType=observer", "peerType does not create observers here"],
   ["--servers 3 --vary peerType=participant,observer", "peerType does not create observers here"],
-  ...["--observers 1", "--fsync-delay 1ms", "--set a=1", "--vary a=1,2", "--base-port 3000"]
+  ...[
+    "--observers 1",
+    "--fsync-delay 1ms",
+    "--network-delay 1ms",
+    "--set a=1",
+    "--vary a=1,2",
+    "--base-port 3000",
+  ]
     .map((words) => [words, `${words.split(" ")[0]} applies only to servers that the bench starts`]),
+  [
+    "--servers 3 --network-delay 0,31ms --set tickTime=10",
+    "tickTime × syncLimit is 60 ms. Raise it to 62 ms",
+  ],
+  ["--servers 3 --network-delay 251ms --vary initLimit=20,1", "tickTime × initLimit is 500 ms"],
   ["--data-dir d -s a:1", "--data-dir and --server both select the servers"],
   ...["--rate 7", "--goal p99<5ms", "--fault kill:1@1s", "--kill-leader"]
     .map((

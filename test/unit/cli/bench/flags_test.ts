@@ -274,7 +274,7 @@ describe("zoon bench", () => {
     const named = options.filter(({ long, helpGroupHeading }) => helpGroupHeading?.includes(long!));
     expect(named.map(({ long }) => long)).toEqual(listFlags.filter((flag) => flag !== "--vary"));
     for (const option of named) {
-      expect(option.parseArg!<unknown>(option.long === "--fsync-delay" ? "0,1ms" : "1,2", undefined))
+      expect(option.parseArg!<unknown>(option.long!.endsWith("-delay") ? "0,1ms" : "1,2", undefined))
         .toHaveLength(2);
     }
   });
