@@ -9,6 +9,8 @@ import type { WorkersOptions } from "./workers/start_with_workers.ts";
 export type { RunningServer } from "../server/server.ts";
 
 const expiryCheckMs = 3_600_000;
+/** How long a stop waits for the snapshot of the start, in ms. People start and stop a server to get one. */
+const startSnapshotMsMax = 5000;
 
 export interface ServeOptions extends Pick<ServerEnvironment, "stopAsked" | "onRole"> {
   /** The worker processes to start. Default: none. */
@@ -52,11 +54,12 @@ export async function serve(
   const server = workers === undefined
     ? await startServer(config, world)
     : await (await import("./workers/start_with_workers.ts")).startWithWorkers(config, world, workers);
-  if (http === undefined) return server;
-  const close = await http.open(server);
+  const closeHttp = await http?.open(server);
   const stop = server.stop.bind(server);
-  server.stop = () => {
-    close();
+  server.stop = async () => {
+    const dueMs = performance.now() + startSnapshotMsMax;
+    while (server.isWritingStartSnapshot && performance.now() < dueMs) await Bun.sleep(5);
+    closeHttp?.();
     return stop();
   };
   return server;

@@ -4,7 +4,6 @@ import { randomBelow } from "../base/random.ts";
 import type { EnsembleConfig, ServerConfig } from "../config/server_config.ts";
 import { MemberNames } from "../replication/member_names.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
-import type { Recovered } from "../storage/database.ts";
 import { makeAdminOptions } from "./admin_options.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
 import { Member } from "./member/member.ts";
@@ -30,7 +29,6 @@ export class EnsembleServer implements RunningServer {
   readonly #core: ServerCore;
   readonly #replica: Replica;
   readonly #names: MemberNames | undefined;
-  readonly #recovered: Recovered;
   #stopped: Promise<void> | null = null;
   /** Callback that completes a stop; set only while the stop is waiting for the disk. */
   #endStop: (() => void) | null = null;
@@ -61,7 +59,11 @@ export class EnsembleServer implements RunningServer {
     this.#replica = isMirror ? new Mirror(parts) : new Member(parts);
     const { names } = world.network;
     this.#names = names && new MemberNames(names, () => this.#replica.members.hosts, world);
-    this.#recovered = this.#replica.load();
+    this.#replica.load();
+  }
+
+  get isWritingStartSnapshot(): boolean {
+    return this.#core.database.snapshots.isWritingAfterReplay;
   }
 
   get address(): string | undefined {
@@ -77,7 +79,7 @@ export class EnsembleServer implements RunningServer {
     this.#names?.start();
     await this.#replica.ports?.listen();
     await this.#core.ports.listen(this.#core.config.client);
-    this.#core.startPeriodicTasks(this.#recovered, this.#replica.periodicTasks);
+    this.#core.startPeriodicTasks(this.#replica.periodicTasks);
     this.#replica.start();
   }
 

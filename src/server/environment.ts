@@ -116,6 +116,8 @@ export interface RunningServer {
   readonly serving: Promise<ServerMode>;
   /** Resolves if the server fails and the process must end. Never rejects. */
   readonly failed: Promise<Error>;
+  /** True while the snapshot of the start is being written. {@link stop} aborts it. */
+  readonly isWritingStartSnapshot: boolean;
   /** Disconnects all clients, fsyncs the log, and closes ports and files. */
   stop(): Promise<void>;
 }

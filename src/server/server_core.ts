@@ -240,13 +240,9 @@ export class ServerCore {
   }
 
   /** Starts the tasks that run at intervals. */
-  startPeriodicTasks(recovered: Recovered, ownTasks: readonly PeriodicTask[] = []): void {
-    const { config: { storage }, world: { clock }, database, hub, tree } = this;
-    const tasks = makeServerTasks({ config: this.config, clock, hub, tree, database });
-    const isShort = recovered.txnsReplayed < storage.snapshotEveryTxns / 2;
-    if (recovered.txnsReplayed > 0) {
-      database.snapshots.takeAfterReplay(isShort && storage.purge !== undefined);
-    }
+  startPeriodicTasks(ownTasks: readonly PeriodicTask[] = []): void {
+    const { config, world: { clock }, database, hub, tree } = this;
+    const tasks = makeServerTasks({ config, clock, hub, tree, database });
     this.#periodicTasks = new PeriodicTasks(this.pauses, [
       ...tasks,
       ...this.sickness.tasks(),

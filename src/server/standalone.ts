@@ -53,6 +53,10 @@ export class StandaloneServer implements RunningServer {
     return makeAdminOptions(this.#core, canRestore ? (snapshot) => this.#restore(snapshot) : undefined);
   }
 
+  get isWritingStartSnapshot(): boolean {
+    return this.#core.database.snapshots.isWritingAfterReplay;
+  }
+
   get address(): string | undefined {
     return this.#core.ports.address;
   }
@@ -112,7 +116,7 @@ export class StandaloneServer implements RunningServer {
     world.trace?.({ kind: "state", state: "LEADING" });
     world.trace?.({ kind: "established", epoch: epochOf(recovered.lastZxid) });
     hub.clients.closeOrphans(findOrphanedSessions(tree));
-    core.startPeriodicTasks(recovered);
+    core.startPeriodicTasks();
     return core;
   }
 

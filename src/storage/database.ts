@@ -102,6 +102,10 @@ export class Database {
   /** Why an epoch or a leader's data could not be written; null once clients are served. */
   #epochOrLeaderDataError: DiskError | null = null;
   #isDeclaredNew = false;
+  /** The number of txns that were replayed when the files were last read. */
+  #txnsReplayed = 0;
+  /** The tree's zxid and its newest txn when serving last began; null if this server has not served yet. */
+  #servedFrom: { readonly zxid: Zxid; readonly lastTxn: Zxid } | null = null;
   /** Queue for file writes that need not be ordered relative to the txns. */
   readonly #otherFiles: DiskQueue;
 
@@ -124,6 +128,8 @@ export class Database {
         if (this.log.isBusy && tree.lastProcessedZxid > this.log.loggedZxid) this.log.add({ onEnd });
         else onEnd(null);
       },
+      findLastTxn: () =>
+        tree.lastProcessedZxid === this.#servedFrom?.zxid ? this.#servedFrom.lastTxn : tree.lastProcessedZxid,
       prepare: () => this.#history.saveReplayedEpochs(),
       onWritten: (snapshot) => this.#needed.onSnapshot(snapshot),
     });
@@ -287,6 +293,7 @@ export class Database {
     const { digest, sessions } = tree;
     trace?.({ kind: "load", zxid: recovered.lastZxid, from: "disk", digest, sessions: sessions.size });
     this.log.continueAfter(recovered.lastZxid);
+    this.#txnsReplayed = recovered.txnsReplayed;
     if (!isNew) checkNearbyData(disk, dirs, { ...recovered, isMember }, logger);
     return recovered;
   }
@@ -449,8 +456,13 @@ export class Database {
     this.#epochOrLeaderDataError = error;
   }
 
-  /** Enters the "serving" state: until {@link endServing}, the tree contains only committed txns. */
-  beginServing(): void {
+  /**
+   * Enters the "serving" state: until {@link endServing}, the tree contains only committed txns. So the first
+   * call begins the snapshot of the start.
+   *
+   * @param isLogged False for an observer that logs nothing. Its snapshot would be ahead of its log.
+   */
+  beginServing(isLogged = true): void {
     assert(this.#damage === null, "damaged data is not served");
     assert(this.#use.name === "idle", "the data must be loaded and idle when serving begins");
     const zxid = this.tree.lastProcessedZxid;
@@ -460,6 +472,15 @@ export class Database {
     this.#epochOrLeaderDataError = null;
     this.#epochs.unstage();
     this.#history.onServing();
+    const isFirst = this.#servedFrom === null;
+    this.#servedFrom = { zxid, lastTxn: isLogged ? Math.min(zxid, this.#lastZxid) : zxid };
+    if (isFirst && isLogged) this.#takeStartSnapshot();
+  }
+
+  #takeStartSnapshot(): void {
+    if (this.#txnsReplayed === 0 || this.snapshots.last !== undefined) return;
+    const { snapshotEveryTxns, purge } = this.#options.config.storage;
+    this.snapshots.takeAfterReplay(this.#txnsReplayed < snapshotEveryTxns / 2 && purge !== undefined);
   }
 
   endServing(): void {
@@ -545,7 +566,6 @@ export class Database {
 
   *#reloadInSteps(): DiskWork<Recovered> {
     const loaded = this.#read();
-    if ((loaded.snapshot?.zxid ?? 0) < (this.snapshots.last?.zxid ?? 0)) this.snapshots.onLastRemoved();
     yield* this.#makeDurable(loaded);
     return loaded;
   }

@@ -363,11 +363,16 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     return leader;
   }
 
+  /** False for an observer with `syncEnabled=false`. */
+  #isLoggedAs(isObserver: boolean): boolean {
+    return !this.#isObserver || !isObserver || this.options.ensemble.observerSync;
+  }
+
   #makeFollower(leader: ServerId, state: PeerState, runsZoon: boolean): LearnerPeer {
     const { learnerParts, options: { self, ensemble } } = this;
     const { hasVouched, withholdsData, demand } = this.#election;
     const isObserver = state === "OBSERVING";
-    const isLogged = !this.#isObserver || !isObserver || ensemble.observerSync;
+    const isLogged = this.#isLoggedAs(isObserver);
     const hasHeartbeats = this.core.config.silentLeaderMs > 0;
     return new LearnerPeer({
       ...learnerParts,
@@ -460,7 +465,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #serve(role: LeaderRole | LearnerRole, servesClients: boolean): void {
     const { core: { hub, database, world: { clock } }, onServing } = this.options;
     const nowMs = clock.monotonicMs();
-    database.beginServing();
+    database.beginServing(this.#isLoggedAs(role.mode === "observer"));
     this.#waiting.onServing(this.#election.leader);
     hub.startServing(role, servesClients);
     onServing(role.mode);

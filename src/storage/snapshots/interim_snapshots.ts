@@ -1,9 +1,10 @@
 /**
  * Keeps restarts from ending the history of `zoon undelete` and `zoon at`.
  *
- * Each start writes a snapshot, and a purge keeps the newest three. So three restarts would leave no older
- * state. Therefore the snapshot after a short replay is an _interim_ one: the next such start removes it,
- * once its own snapshot is durable. Each twelfth in a row stays, so that old logs can still be purged.
+ * A start that has replayed txns writes a snapshot, and a purge keeps the newest three. So three restarts
+ * would leave no older state. Therefore the snapshot after a short replay is an _interim_ one: the next such
+ * start removes it, once its own snapshot is durable. Each twelfth in a row stays, so that old logs can still
+ * be purged.
  *
  * The file `.zoon.interim` names the interim snapshot. It is only a hint: recovery never reads it, and
  * without it nothing is removed. It has one line:

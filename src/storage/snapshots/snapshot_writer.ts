@@ -40,18 +40,20 @@ export class SnapshotWriter {
   /**
    * @param onEnd Called once: with null if the snapshot is durable, or with the error.
    * @param queue Shared with earlier snapshots. An aborted one may still be removing a file of the same name.
+   * @param zxid The zxid in the file's name. The tree must have no txn after it.
    */
   constructor(
     options: SnapshotWriterOptions,
     onEnd: (error: DiskError | null) => void,
     queue = new DiskQueue(options.disk),
+    zxid = options.tree.lastProcessedZxid,
   ) {
     this.#onEnd = onEnd;
     this.#queue = queue;
     this.#schedule = options.schedule ?? ((work) => work());
     this.#whenLogged = options.whenLogged ?? ((done) => done(null));
     this.#source = openSnapshotBytes(options);
-    this.zxid = this.#source.zxid;
+    this.zxid = zxid;
     this.#file = new SnapshotFile(options, this.zxid);
   }
 

@@ -29,6 +29,8 @@ export interface SnapshotterOptions extends DataFiles {
   /** See SnapshotWriterOptions. */
   schedule(work: () => void): void;
   whenLogged?(done: (error: DiskError | null) => void): void;
+  /** @returns The newest txn in the tree. The tree's own zxid may be an epoch's start, which is no txn. */
+  findLastTxn(): Zxid;
   /** Runs before a snapshot begins. If it fails, so does the snapshot. */
   prepare(): DiskWork;
   /** Called for each snapshot that is complete and durable. */
@@ -58,7 +60,7 @@ export class Snapshotter {
   last: LastSnapshot | undefined;
   #writing: { readonly writer: SnapshotWriter; onEnd(path: string | null): void } | null = null;
   #export: SnapshotExport | null = null;
-  /** See {@link isDue}. In monotonic ms. */
+  /** See {@link isDue}. In monotonic ms; 0 for the snapshot of the start. */
   #dueMs = Infinity;
   #pauseMs = pauseMsMin;
   /** True if the snapshot that is due is an interim one: see `interim_snapshots.ts`. */
@@ -72,6 +74,11 @@ export class Snapshotter {
   /** True while a snapshot of {@link take} is being written. */
   get isWriting(): boolean {
     return this.#writing !== null;
+  }
+
+  /** True while the snapshot of the start is being written. */
+  get isWritingAfterReplay(): boolean {
+    return this.isWriting && this.#dueMs === 0;
   }
 
   /** True if the snapshot of the start is still to be written, or the pause after a failed one has ended. */
@@ -126,22 +133,26 @@ export class Snapshotter {
    */
   take(onEnd?: (path: string | null, bytes?: number) => void): void {
     this.#isInterim &&= this.isWriting;
-    this.#begin(onEnd);
+    this.#begin(this.#options.tree.lastProcessedZxid, onEnd);
   }
 
   /** Begins the snapshot of a start that has replayed txns. Scripts rely on it, as Apache writes one. */
   takeAfterReplay(isInterim: boolean): void {
-    this.#isInterim = isInterim;
     this.#dueMs = 0;
-    this.#begin();
+    if (this.isWriting) return;
+    this.#isInterim = isInterim;
+    this.retry();
   }
 
-  /** Begins the snapshot that {@link isDue}. */
+  /**
+   * Begins the snapshot that {@link isDue}. It is named for the last txn: the start of an epoch would look
+   * like a gap in the log.
+   */
   retry(): void {
-    this.#begin();
+    this.#begin(this.#options.findLastTxn());
   }
 
-  #begin(onEnd: (path: string | null, bytes?: number) => void = () => {}): void {
+  #begin(zxid: Zxid, onEnd: (path: string | null, bytes?: number) => void = () => {}): void {
     const { logger, clock, metrics, tree } = this.#options;
     if (tree.lastProcessedZxid === untrustedZxid) return onEnd(null);
     if (this.#writing !== null) {
@@ -151,27 +162,32 @@ export class Snapshotter {
       return onEnd(null);
     }
     const beganMs = clock.monotonicMs();
-    const writer = new SnapshotWriter(this.#options, (error) => {
-      this.#writing = null;
-      const { zxid, path: file } = writer;
-      if (error !== null) {
-        this.error = error;
-        this.#dueMs = clock.monotonicMs() + this.#pauseMs;
-        logger.error("A snapshot could not be written; the server will try again, and no log is purged", {
-          error: error.code,
-          file: error.path,
-          pauseMs: this.#pauseMs,
-        });
-        this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMsMax);
-        return onEnd(null);
-      }
-      const ms = Math.round(clock.monotonicMs() - beganMs);
-      metrics.snapshotTime.record(ms);
-      this.#onWritten(zxid);
-      logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
-      if (this.#isInterim) this.#options.queue.add(this.#replaceInterim(this.last!));
-      onEnd(file, writer.length);
-    }, this.#options.queue);
+    const writer = new SnapshotWriter(
+      this.#options,
+      (error) => {
+        this.#writing = null;
+        const file = writer.path;
+        if (error !== null) {
+          this.error = error;
+          this.#dueMs = clock.monotonicMs() + this.#pauseMs;
+          logger.error("A snapshot could not be written; the server will try again, and no log is purged", {
+            error: error.code,
+            file: error.path,
+            pauseMs: this.#pauseMs,
+          });
+          this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMsMax);
+          return onEnd(null);
+        }
+        const ms = Math.round(clock.monotonicMs() - beganMs);
+        metrics.snapshotTime.record(ms);
+        this.#onWritten(zxid);
+        logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
+        if (this.#isInterim) this.#options.queue.add(this.#replaceInterim(this.last!));
+        onEnd(file, writer.length);
+      },
+      this.#options.queue,
+      zxid,
+    );
     this.#writing = { writer, onEnd };
     writer.start(this.#prepare(writer.path));
   }
@@ -188,11 +204,6 @@ export class Snapshotter {
     const error = yield* attempt(this.#purges.addAndWait(replaceInterimSnapshot(snapshot)));
     if (error === null) return;
     this.#options.logger.warn("The snapshot of a start stays until it is purged", { error: error.message });
-  }
-
-  /** Called if the next start would not find the snapshot that this server has written last. */
-  onLastRemoved(): void {
-    if (this.error === null) this.#dueMs = 0;
   }
 
   /** Aborts any snapshot that is being written or sent, and any running purge. */

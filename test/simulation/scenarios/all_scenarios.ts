@@ -20,7 +20,7 @@ import { membersInTheData } from "./members_in_the_data.ts";
 import { mirrorAfterAPause } from "./mirror_after_a_pause.ts";
 import { mirrorOfDeadServers } from "./mirror_of_dead_servers.ts";
 import { mostDisksEmpty } from "./most_disks_empty.ts";
-import { powerCutDuringAStartSnapshot } from "./start_snapshots.ts";
+import { powerCutDuringAStartSnapshot, startSnapshotWaitsForALeader } from "./start_snapshots.ts";
 import { powerCutDuringASnap } from "./power_cut_during_a_snap.ts";
 import { unfitWinners } from "./unfit_winners.ts";
 import {
@@ -194,6 +194,7 @@ export const scenarios: readonly Scenario[] = [
   ...inheritedWrites,
   powerCutDuringASnap,
   powerCutDuringAStartSnapshot,
+  startSnapshotWaitsForALeader,
   ...unfitWinners,
   ...stuckVoters,
   explainedElections,

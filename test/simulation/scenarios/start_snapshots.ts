@@ -1,10 +1,35 @@
 import { listByZxid } from "../../../src/storage/file_names.ts";
+import type { SimServer } from "../machine/sim_server.ts";
 import type { Scenario } from "./scenario.ts";
 import { cutPowerInEachCall, Stage } from "./stage.ts";
 
+const findSnapshotZxid = ({ disk }: SimServer) =>
+  listByZxid(disk, "/data/version-2", "snapshot").at(-1)!.zxid;
+
+export const startSnapshotWaitsForALeader: Scenario = {
+  name: "start-snapshot-waits-for-a-leader",
+  summary: "All servers are killed, and the former leader starts alone, with a txn that only it has logged",
+  run(trace) {
+    const stage = new Stage({ trace }).start();
+    const { leader, others } = stage;
+    const client = stage.client(leader);
+    const committed = client.create("/first", "kept");
+    stage.cut(leader);
+    client.send({ kind: "create", path: "/never", data: "", ephemeral: false, sequential: false });
+    stage.pass(20);
+    for (const server of stage.ensemble.servers) server.kill();
+    leader.start();
+    stage.pass(3000).expect(findSnapshotZxid(leader) === 0, "a server without a leader wrote a snapshot");
+    stage.start(...others).heal(leader).settle().pass(1000);
+    for (const server of stage.ensemble.servers) {
+      stage.expect(findSnapshotZxid(server) >= committed, "a server that serves wrote no snapshot");
+    }
+  },
+};
+
 export const powerCutDuringAStartSnapshot: Scenario = {
   name: "power-cut-during-a-start-snapshot",
-  summary: "A former leader's snapshot has an uncommitted txn, and its power fails during its start",
+  summary: "A former leader's log has an uncommitted txn, and its power fails during its start",
   run(trace) {
     // Every second call. The unit test of that snapshot tries each one.
     cutPowerInEachCall((calls) => {
@@ -23,8 +48,8 @@ export const powerCutDuringAStartSnapshot: Scenario = {
       stage.heal(leader);
       leader.start();
       leader.callsUntilPowerCut = 2 * calls;
-      const findSnapshotZxid = () => listByZxid(leader.disk, "/data/version-2", "snapshot").at(-1)!.zxid;
-      stage.until("a snapshot after the TRUNC", () => !leader.isOn || findSnapshotZxid() >= newest).pass(100);
+      stage.until("a snapshot after the TRUNC", () => !leader.isOn || findSnapshotZxid(leader) >= newest)
+        .pass(100);
       const hasFailed = !leader.isOn;
       leader.callsUntilPowerCut = -1;
       const reader = stage.settle().client(leader);

@@ -143,26 +143,47 @@ describe("the snapshot of a start", () => {
     expect(new Member().restart(2, false).restart(2).snapshots).toEqual([0, 1, 2, 4]);
   });
 
-  test("is written once the server serves, if the end of a role has aborted it", () => {
+  test("is written when the server serves again, if the end of a role has aborted it", () => {
     const member = new Member().restart().write().kill();
-    member.open.database.snapshots.takeAfterReplay(true);
+    member.open.database.beginServing();
     member.open.database.snapshots.stop();
+    member.open.database.endServing();
     member.disk.settle();
     expect(member.snapshots).toEqual([0, 1]);
     expect(member.scan().snapshots).toEqual([0, 2]);
   });
 
-  test("is written again if a TRUNC has removed it", () => {
-    const member = new Member().restart(3);
-    expect([truncate(member.open, zxid("1.2")), member.snapshots]).toEqual([true, [0]]);
-    expect(member.scan().snapshots).toEqual([0, 2]);
+  test("begins when the server first serves, so it has no txn that a TRUNC removes", () => {
+    const member = new Member().write().write().kill();
+    expect([truncate(member.open, zxid("1.1")), member.snapshots]).toEqual([true, [0]]);
+    expect(member.scan().snapshots).toEqual([0, 1]);
+    expect(member.write().scan().snapshots).toEqual([0, 1]);
   });
 
-  test("is no interim one if a TRUNC leads back to a snapshot that must stay", () => {
-    const member = new Member().write().takeSnapshot().restart();
+  test("is not written if a TRUNC leads back to a snapshot", () => {
+    const member = new Member().write().takeSnapshot().write().kill();
     expect(truncate(member.open, zxid("1.1"))).toBe(true);
-    expect([member.scan().snapshots, member.disk.exists(hintPath)]).toEqual([[0, 1], true]);
-    expect(new TextDecoder().decode(member.disk.bytesOf(hintPath))).not.toContain("snapshot.100000001");
+    expect([member.scan().snapshots, member.open.database.snapshots.last]).toEqual([[0, 1], undefined]);
+  });
+
+  test.each([false, true])("is named for the last txn, not the epoch. It was aborted: %p", (isAborted) => {
+    const member = new Member().write().kill();
+    const { database } = member.open;
+    saveEpoch(member.open, "currentEpoch", 2);
+    database.tree.lastProcessedZxid = zxid("2.0");
+    database.beginServing();
+    if (isAborted) database.snapshots.stop();
+    member.disk.settle();
+    database.endServing();
+    expect(member.scan().snapshots).toEqual([0, 1]);
+  });
+
+  test("is not written by an observer that logs nothing", () => {
+    const member = new Member().write().kill();
+    member.open.database.beginServing(false);
+    member.open.database.survey.refresh(0);
+    member.disk.settle();
+    expect(member.snapshots).toEqual([0]);
   });
 
   test("waits for the fingerprint that only the replay has found", () => {
