@@ -16,10 +16,15 @@ const listFiles = (directory: string) => readdirSync(directory, { recursive: tru
 describe.skipIf(process.platform !== "linux")("while Apache runs", () => {
   test("a start on its data writes nothing, with any port. Right after its stop, the start works", async () => {
     const dataDir = makeTempDir();
-    // The second round is a new try after a way back, in a directory that Zoon has used.
-    for (const flags of [["--client-port", "0"], []]) {
+    // Later rounds are new tries after a way back, in a directory that Zoon has used.
+    for (const [round, flags] of [["--client-port", "0"], [], []].entries()) {
       const apache = await startServer({ flavor: "apache-3.8", dataDir });
-      const [files, zooCfg] = [listFiles(dataDir), join(dataDir, "zoo.cfg")];
+      const files = listFiles(dataDir);
+      let zooCfg = join(dataDir, "zoo.cfg");
+      if (round === 2) {
+        zooCfg = join(makeTempDir(), "zoo.cfg");
+        writeFileSync(zooCfg, `dataDir=${dataDir}\nclientPort=${await freePort()}\n`);
+      }
       const refusal = {
         code: 1,
         err: expect.stringContaining(`process ${apache.pid} is an Apache ZooKeeper`),
@@ -28,11 +33,11 @@ describe.skipIf(process.platform !== "linux")("while Apache runs", () => {
       expect(await Promise.all(runs.map((words) => runZoon(words)))).toMatchObject([refusal, refusal]);
       expect(listFiles(dataDir)).toEqual(files);
       const session = await WireSession.open(apache);
-      expect((await session.create(`/${flags.length}`)).name).toBe("OK");
+      expect((await session.create(`/${round}`)).name).toBe("OK");
       await session.close();
       const stopped = apache.stop();
       const zoon = await startServer({ words: [zooCfg, "--client-port", "0"] });
-      expect((await runZoon(["shell", "-s", zoon.address, "get", `/${flags.length}`])).code).toBe(0);
+      expect((await runZoon(["shell", "-s", zoon.address, "get", `/${round}`])).code).toBe(0);
       await Promise.all([stopped, zoon.stop()]);
     }
   });

@@ -54,20 +54,20 @@ export function findProcessUsingData(
 
 /**
  * Finds a process that has a file of these directories open, or an Apache server that uses them.
- * @param access With "write", a process that only reads the file does not count.
+ * @param access With "write", a process that only reads the file does not count. With "none", no open file
+ *   counts, which makes the search quick.
  */
 export function findDataUser(
   dirs: DataDirs,
-  access: "any" | "write",
+  access: "any" | "write" | "none",
   procDirectory = "/proc",
 ): { pid: number; description: string } | undefined {
   const directories = [dirs.logs, dirs.snapshots].map(realPath);
   const pids = listProcEntries(procDirectory).map(Number).filter((pid) => pid > 0 && pid !== process.pid);
   const isInside = (path: string) => directories.some((directory) => path.startsWith(`${directory}/`));
   for (const pid of pids) {
-    const links = listProcEntries(`${procDirectory}/${pid}/fd`).map((name) =>
-      `${procDirectory}/${pid}/fd/${name}`
-    );
+    const fds = `${procDirectory}/${pid}/fd`;
+    const links = access === "none" ? [] : listProcEntries(fds).map((name) => `${fds}/${name}`);
     const link = links.find((each) =>
       isInside(readProcLink(each)) && (access === "any" || isOpenForWriting(each))
     );
@@ -109,17 +109,18 @@ export function refuseDataInUse(storages: readonly ServerStorage[]): void {
 }
 
 /**
- * Keeps a server from starting on the data of a running Apache server. The search takes time, so it needs a
- * reason: the client port may be busy, or Zoon has never used the directory.
+ * Keeps a server from starting on the data of a running Apache server. Each start looks for Apache's command
+ * line. The search for open files takes time, so it needs a reason: the client port may be busy, or Zoon has
+ * never used the directory.
  *
  * @throws {CliError} If another process writes there. A Zoon server is left to the lock.
  */
 export async function refuseOtherServer(config: ServerConfig, mayPortBeBusy: boolean): Promise<void> {
   const [dirs, { dataDir }] = [dataDirsOf(config), config.storage];
-  if (!mayPortBeBusy && existsSync(join(dirs.snapshots, historyName))) return;
   if (!Object.values(dirs).some(existsSync) || isLockedHere(dataDir)) return;
+  const access = mayPortBeBusy || !existsSync(join(dirs.snapshots, historyName)) ? "write" : "none";
   const dueMs = performance.now() + endingMsMax;
-  for (let user; (user = findDataUser(dirs, "write")) !== undefined; await Bun.sleep(100)) {
+  for (let user; (user = findDataUser(dirs, access)) !== undefined; await Bun.sleep(100)) {
     if (performance.now() > dueMs) throw makeInUseError(dataDir, user.description);
   }
 }
