@@ -28,8 +28,8 @@ ${pages.join("\n")}
 .I /etc/zookeeper/conf/zoo.cfg
 configuration of the service
 .TP
-.I /var/lib/zookeeper
-its data; /var/lib/zoon if Zoon was installed beside the package zookeeper
+.I /var/lib/zoon
+its data, unless zoo.cfg names another dataDir
 `;
 }
 

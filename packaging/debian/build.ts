@@ -60,8 +60,9 @@ export async function buildDebianPackage(
       writeFileSync(join(tree, path), generateScript(path, ["/usr/bin/zoon"]), { mode: 0o755 });
     }
     for (const script of ["postinst", "prerm", "postrm"]) add(`${ours}/${script}`, `DEBIAN/${script}`, 0o755);
-    // Runs postinst when Debian's package zookeeper comes or goes.
-    writeFileSync(join(tree, "DEBIAN/triggers"), "interest-noawait /usr/share/zookeeper/bin\n");
+    // Runs postinst when Debian's package zookeeper is installed, removed or purged.
+    const watched = ["/usr/share/zookeeper/bin", "/etc/zookeeper/conf_example"];
+    write("DEBIAN/triggers", watched.map((path) => `interest-noawait ${path}\n`).join(""));
     writeFileSync(join(tree, "DEBIAN/control"), control(architecture, statSync(executable).size));
     const file = join(directory, `zoon_${manifest.version}_${architecture}.deb`);
     const run = spawnSync("dpkg-deb", ["--root-owner-group", "-Zgzip", "--build", tree, file], {

@@ -28,7 +28,7 @@ test.skipIf(Bun.which("dpkg-deb") === null)(
     const text = (name: string) => readFileSync(join(tree, name), "utf8");
     expect(text("usr/bin/zoon")).toBe("#!/bin/sh\n");
     expect(text("usr/lib/systemd/system/zoon.service")).toContain("ExecStart=/usr/bin/zoon server");
-    expect(text("usr/share/zoon/zoo.cfg")).toContain("dataDir=/var/lib/zookeeper");
+    expect(text("usr/share/zoon/zoo.cfg")).toContain("dataDir=/var/lib/zoon");
     expect(text("usr/share/zoon/zoo_sample.cfg")).toContain("clientPort=2181");
     // reconfig changes zoo.cfg, so dpkg must not compare it with the package's.
     expect(existsSync(join(tree, "DEBIAN/conffiles"))).toBe(false);
@@ -42,7 +42,7 @@ test.skipIf(Bun.which("dpkg-deb") === null)(
 );
 
 /**
- * Runs a shell script as root on a copy of this system without a ZooKeeper configuration. The copy is
+ * Runs a shell script as root on a copy of this system without Debian's package zookeeper. The copy is
  * discarded when the script ends.
  */
 function onSystemCopy(script: string) {
@@ -53,6 +53,8 @@ function onSystemCopy(script: string) {
     mount --rbind /dev /mnt/system/dev
     cd /mnt/system
     rm -rf etc/zookeeper etc/alternatives/zookeeper-conf var/lib/dpkg/alternatives/zookeeper-conf
+    rm -rf tmp/zookeeper var/lib/zoon var/lib/zookeeper usr/share/zookeeper var/lib/dpkg/info/zookeeper.*
+    sed -i '/^Package: zookeeper$/,/^$/d' var/lib/dpkg/status
     # Otherwise each installation would index all manual pages of this machine.
     rm -f var/lib/man-db/auto-update
     exec chroot /mnt/system sh -ec "$0"`;
@@ -137,21 +139,52 @@ test.skipIf(!canInstall)(
   },
 );
 
-/** Installs a stand-in for Debian's package zookeeper, with the same effects on configuration and user. */
+/** Installs a stand-in for Debian's package zookeeper, with its effects on configuration, id and user. */
 const installDebians = (dataDir: string) => `
-    rm -rf /tmp/zookeeper /var/lib/zoon /var/lib/dpkg/info/zookeeper.* /stand-in
-    sed -i '/^Package: zookeeper$/,/^$/d' /var/lib/dpkg/status
-    mkdir -p /stand-in/DEBIAN /stand-in/etc/zookeeper/conf_example /stand-in/usr/share/zookeeper/bin
+    mkdir -p /stand-in/var/lib/zookeeper /stand-in/DEBIAN /stand-in/etc/zookeeper/conf_example /stand-in/usr/share/zookeeper/bin
     cd /stand-in
     echo dataDir=${dataDir} > etc/zookeeper/conf_example/zoo.cfg
-    touch usr/share/zookeeper/bin/stand-in
-    echo /etc/zookeeper/conf_example/zoo.cfg > DEBIAN/conffiles
+    echo replace this text > etc/zookeeper/conf_example/myid
+    ln -s /etc/zookeeper/conf/myid var/lib/zookeeper/myid
+    touch usr/share/zookeeper/bin/zkServer.sh
+    printf '/etc/zookeeper/conf_example/%s\\n' zoo.cfg myid > DEBIAN/conffiles
     printf 'Package: zookeeper\\nVersion: 9\\nArchitecture: all\\nMaintainer: a\\nDescription: a\\n' > DEBIAN/control
     script() { printf '#!/bin/sh\\n%s\\n' "$2" > DEBIAN/$1; chmod 755 DEBIAN/$1; }
     script postinst 'update-alternatives --install /etc/zookeeper/conf zookeeper-conf /etc/zookeeper/conf_example 5'
     script prerm 'update-alternatives --remove-all zookeeper-conf'
     script postrm '[ $1 != purge ] || { rm -rf /var/lib/zookeeper; userdel zookeeper; }'
     cd / && dpkg-deb --build stand-in >/dev/null && dpkg -i stand-in.deb >/dev/null`;
+
+const onDebians = (action: string) => `dpkg ${action} --force-depends zookeeper >/dev/null 2>&1`;
+
+test.skipIf(!canInstall)(
+  "data, id and user outlive Debian's package zookeeper, if that comes later",
+  async () => {
+    const { file } = await buildSmallPackage(debianArchitecture());
+    const { output } = onSystemCopy(`
+    deb=${file}
+    ${installed}
+    echo 2 > /var/lib/zoon/myid
+    ${installDebians("/tmp/zookeeper")}
+    ${onDebians("--remove")}
+    ${onDebians("--purge")}
+    grep ^dataDir /etc/zookeeper/conf/zoo.cfg; cat /var/lib/zoon/myid; stat -c '%U %a' /var/lib/zoon`);
+    expect(output).toEndWith("dataDir=/var/lib/zoon\n2\nzookeeper 750\n");
+  },
+);
+
+test.skipIf(!canInstall)(
+  "data that an earlier installation has left in /var/lib/zookeeper stays in use",
+  async () => {
+    const { file } = await buildSmallPackage(debianArchitecture());
+    const { output } = onSystemCopy(`
+    deb=${file}
+    mkdir -p /var/lib/zookeeper/version-2
+    ${installed}
+    grep ^dataDir /etc/zookeeper/conf/zoo.cfg`);
+    expect(output).toEndWith("dataDir=/var/lib/zookeeper\n");
+  },
+);
 
 describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
   async function run(script: string, dataDir = "/tmp/zookeeper") {
@@ -162,13 +195,36 @@ describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
   }
   const show = "cat /etc/zookeeper/conf/zoo.cfg";
 
-  test("a first installation keeps the data in /var/lib/zoon, also after a purge of that package", async () => {
-    const output = await run(`${installed}; ${show}; cat /etc/zookeeper/conf_example/zoo.cfg
-    dpkg --purge --force-depends zookeeper >/dev/null 2>&1; ${show}; stat -c '%U %a' /var/lib/zoon`);
-    expect(output).toEndWith(
-      "dataDir=/var/lib/zoon\ndataDir=/tmp/zookeeper\ndataDir=/var/lib/zoon\nzookeeper 750\n",
+  test.each(["/tmp/zookeeper", "/var/lib/zookeeper"])(
+    "a first installation replaces %s by /var/lib/zoon, which outlives a purge of that package",
+    async (dataDir) => {
+      const script = `${installed}; ${show}; cat /etc/zookeeper/conf_example/zoo.cfg
+      ${onDebians("--purge")}; ${show}; stat -c '%U %a' /var/lib/zoon`;
+      const output = await run(script, dataDir);
+      expect(output).toEndWith(
+        `dataDir=/var/lib/zoon\ndataDir=${dataDir}\ndataDir=/var/lib/zoon\nzookeeper 750\n`,
+      );
+      expect(output).not.toContain("WARNING");
+    },
+  );
+
+  const [remove, unpack] = [onDebians("--remove"), "dpkg -i /stand-in.deb >/dev/null"];
+  const writeId = "echo 2 > /etc/zookeeper/conf/myid";
+  test.each([
+    ["its removal", `${writeId}; ${installed}; ${remove}`],
+    ["its removal before our installation", `${writeId}; ${remove}; ${installed}`],
+    ["its removal, and its next installation", `${writeId}; ${installed}; ${remove}; ${unpack}`],
+    ["its upgrade", `${installed}; rm /var/lib/zookeeper/myid; echo 2 > /var/lib/zookeeper/myid; ${unpack}`],
+    [
+      "our removal",
+      `${writeId}; ${installed}; ${unpack}; dpkg --remove zoon 2>&1; test -z "$(dpkg-divert --list zoon)"`,
+    ],
+  ])("a member keeps its id through %s", async (_, script) => {
+    const output = await run(
+      `mkdir /var/lib/zookeeper/version-2; ${script}; ${show} /var/lib/zookeeper/myid`,
+      "/var/lib/zookeeper",
     );
-    expect(output).not.toContain("WARNING");
+    expect(output).toEndWith("dataDir=/var/lib/zookeeper\n2\n");
   });
 
   test.each([
@@ -179,7 +235,8 @@ describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
       `mkdir /tmp/zookeeper; ${installed} >/dev/null; rmdir /tmp/zookeeper`,
       "/tmp/zookeeper",
     ],
-    ["that package has another dataDir", "", "/var/lib/zookeeper"],
+    ["/var/lib/zookeeper has data", "mkdir /var/lib/zookeeper/version-2", "/var/lib/zookeeper"],
+    ["that package has another dataDir", "", "/srv/zookeeper"],
   ])("the configuration stays if %s", async (_, before, dataDir) => {
     const output = await run(`${before}\n${installed}; ${show}; test ! -e /var/lib/zoon`, dataDir);
     expect(output).toEndWith(`dataDir=${dataDir}\n`);
@@ -196,9 +253,18 @@ describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
     expect(output).toMatch(/cp -a \/tmp\/zookeeper\/\. \/var\/lib\/zoon-\d+\/\n/);
   });
 
+  test("the advice stops Apache, too, before it copies", async () => {
+    const output = await run(
+      `mkdir -p /tmp/zookeeper /etc/init.d; touch /etc/init.d/zookeeper; ${installed}`,
+    );
+    expect(output).toContain(
+      "  systemctl stop zoon\n  systemctl stop zookeeper\n  /usr/share/zookeeper/bin/zkServer.sh stop\n  cp -a",
+    );
+  });
+
   test("the advice moves the data", async () => {
     const output = await run(`mkdir -p /tmp/zookeeper/version-2
-    ${installed} | grep '^  ' | grep -v systemctl | sh -e
+    ${installed} | grep '^  ' | grep -v -e systemctl -e zkServer | sh -e
     ${show}; ls /var/lib/zoon; stat -c '%U %a' /var/lib/zoon`);
     expect(output).toEndWith("dataDir=/var/lib/zoon\nversion-2\nzookeeper 750\n");
   });

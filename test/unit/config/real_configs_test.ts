@@ -246,7 +246,7 @@ test("the zoo.cfg of the Debian package needs no more lines once its three serve
   const text = await Bun.file(new URL("../../../packaging/debian/zoo.cfg", import.meta.url)).text();
   const { config } = load({
     cfg: text.replaceAll(/^#server/gm, "server"),
-    files: { "/var/lib/zookeeper/myid": "2" },
+    files: { "/var/lib/zoon/myid": "2" },
   });
   expect([config.serverId, config.ensemble?.membership.servers.length]).toEqual([2, 3]);
 });
