@@ -215,6 +215,25 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("the i
     expect(readdirSync(log)).toEqual([]);
   });
 
+  test("a first start with a dataLogDir outside of the volume is refused, and each remedy works", async () => {
+    const lines = "dataDir=/data\nclientPort=2181\n";
+    const mountVolumes = (
+      zooCfg: string,
+    ) => [`${makeVolume({ "zoo.cfg": zooCfg })}:/conf`, `${makeVolume()}:/data`];
+    const volumes = mountVolumes(`${lines}dataLogDir=/datalog\n`);
+    expect(await run({ volumes })).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("Mount a volume at /datalog too, or remove dataLogDir from /conf/zoo.cfg"),
+    });
+    await expectDataKept({ volumes: [...volumes, `${makeVolume()}:/datalog`] });
+    await expectDataKept({ volumes: mountVolumes(lines) });
+    const { err } = await run({
+      volumes: [`${makeVolume()}:/data`],
+      env: { ZOO_DATA_LOG_DIR: "/logs/txns" },
+    });
+    expect(err).toContain("Mount a volume at /logs/txns too, or set ZOO_DATA_LOG_DIR=/data");
+  });
+
   test("logs in an unnamed volume stay in use if the next container gets that volume", async () => {
     const [data, log] = [makeVolume(), makeVolume()];
     await using first = await serve({ volumes: [`${data}:/data`, `${log}:/datalog`] });

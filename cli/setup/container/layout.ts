@@ -11,6 +11,8 @@ export interface Mounts {
   isWritable(directory: string): boolean;
   /** True if the directory's `version-2` has a txn log, or cannot be read. */
   hasLogs(directory: string): boolean;
+  /** The same for a snapshot. */
+  hasSnapshots(directory: string): boolean;
   /** The text of /proc/self/mountinfo. */
   readMountInfo(): string;
 }
@@ -85,8 +87,18 @@ export function chooseDataDirs(variables: Variables, mounts: Mounts): DataDirs {
     : readUserValue(variables, "ZOO_DATA_LOG_DIR") ?? volume.dataLogDir;
   // The engine gives each new container an empty /datalog, unless the user mounts a volume there.
   const staysBeside = dataLogDir === ownValues.ZOO_DATA_LOG_DIR && !mounts.hasLogs(dataLogDir) &&
-    (mounts.hasLogs(dataDir) || (isInUserVolume(dataDir, mounts) && !isInUserVolume(dataLogDir, mounts)));
+    (mounts.hasLogs(dataDir) || outlivesLog(dataDir, dataLogDir, mounts));
   return { dataDir, dataLogDir: staysBeside ? undefined : dataLogDir };
+}
+
+/** True if there is no data yet, and the next container would get the snapshots without the txn log. */
+export function wouldLoseFirstLog(dataDir: string, dataLogDir: string, mounts: Mounts): boolean {
+  const hasData = mounts.hasSnapshots(dataDir) || mounts.hasLogs(dataDir) || mounts.hasLogs(dataLogDir);
+  return !hasData && outlivesLog(dataDir, dataLogDir, mounts);
+}
+
+function outlivesLog(dataDir: string, dataLogDir: string, mounts: Mounts): boolean {
+  return isInUserVolume(dataDir, mounts) && !isInUserVolume(dataLogDir, mounts);
 }
 
 /** Docker, Podman, nerdctl, containerd and CRI-O name the volumes of an image by 64 hex digits. */

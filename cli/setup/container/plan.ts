@@ -1,5 +1,5 @@
-import { accessSync, constants, existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { accessSync, constants, existsSync, realpathSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
@@ -21,6 +21,7 @@ import {
   type DataDirs,
   findVolume,
   type Mounts,
+  wouldLoseFirstLog,
 } from "./layout.ts";
 import { VariableError, Variables } from "./variable_reader.ts";
 import {
@@ -57,6 +58,22 @@ export function makePlan(namedFile: string | undefined): Plan {
 /** @returns The plan as if no zoo.cfg were supplied. @throws {CliError} If a variable is invalid. */
 export function planFromVariables() {
   return withVariables(undefined, planGenerated);
+}
+
+/** @throws {CliError} At a first start, if the data is in a volume and its txn log would not be. */
+export function refuseLogOutsideVolume({ dataDir, dataLogDir, zooCfg, files }: Plan): void {
+  if (dataLogDir === undefined) return;
+  if (!wouldLoseFirstLog(resolveLinks(dataDir), resolveLinks(dataLogDir), mounts)) return;
+  const change = files === undefined ? `remove dataLogDir from ${zooCfg}` : `set ZOO_DATA_LOG_DIR=${dataDir}`;
+  throw wrongUsage(
+    `${dataDir} is in a volume, but the txn log in ${dataLogDir} would be lost with this container. ` +
+      `Mount a volume at ${dataLogDir} too, or ${change}`,
+  );
+}
+
+/** The last parts of the path need not exist. */
+function resolveLinks(path: string): string {
+  return existsSync(path) ? realpathSync(path) : join(resolveLinks(dirname(path)), basename(path));
 }
 
 function withVariables<T>(
@@ -114,14 +131,16 @@ function findDataWarnings(variables: Variables, zooCfg: string, dataDir: string)
   }
 }
 
+function hasFiles(directory: string, kind: "log" | "snapshot"): boolean {
+  const path = join(directory, "version-2");
+  return ignoreDiskError(() => nodeDisk.exists(path) && listByZxid(nodeDisk, path, kind).length > 0) ?? true;
+}
+
 const mounts: Mounts = {
   exists: (path) => existsSync(path),
   readMountInfo: () => readSystemFile("/proc/self/mountinfo"),
-  hasLogs(directory) {
-    const path = join(directory, "version-2");
-    return ignoreDiskError(() => nodeDisk.exists(path) && listByZxid(nodeDisk, path, "log").length > 0) ??
-      true;
-  },
+  hasLogs: (directory) => hasFiles(directory, "log"),
+  hasSnapshots: (directory) => hasFiles(directory, "snapshot"),
   isWritable(directory) {
     try {
       accessSync(directory, constants.W_OK);

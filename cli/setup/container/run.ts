@@ -8,7 +8,7 @@ import { runServer } from "../../lib/server_start/run_server.ts";
 import { readContainerCommand } from "./container_command.ts";
 import { recordDrafts, removeDrafts } from "./drafts.ts";
 import { changeOwner, findOwnUser, switchToUser } from "./own_user.ts";
-import { makePlan, type Plan, planFromVariables } from "./plan.ts";
+import { makePlan, type Plan, planFromVariables, refuseLogOutsideVolume } from "./plan.ts";
 import { writeFiles } from "./write_files.ts";
 
 /**
@@ -30,6 +30,7 @@ export async function runContainer(
   const { isServer, file } = readContainerCommand(command, isOwnScript);
   if (!isServer) return runOtherCommand(command, file);
   const plan = makePlan(file);
+  refuseLogOutsideVolume(plan);
   const user = findOwnUser();
   if (user !== undefined) switchToUser(user, plan, command);
   printWarnings(plan.warnings);

@@ -1,6 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { readContainerCommand } from "../../../../../cli/setup/container/container_command.ts";
-import { chooseConfig, chooseDataDirs } from "../../../../../cli/setup/container/layout.ts";
+import {
+  chooseConfig,
+  chooseDataDirs,
+  wouldLoseFirstLog,
+} from "../../../../../cli/setup/container/layout.ts";
 import { Variables } from "../../../../../cli/setup/container/variable_reader.ts";
 
 const image = {
@@ -21,6 +25,7 @@ function describeContainer(words: string) {
   const mounts = {
     exists: (path: string) => all.some((word) => `${word.replace(":ro", "")}/`.startsWith(`${path}/`)),
     hasLogs: (path: string) => all.includes(`${path}/version-2/log.1`),
+    hasSnapshots: (path: string) => all.includes(`${path}/version-2/snapshot.0`),
     readMountInfo: () =>
       ["/@/", ...all.filter((word) => /^\/[^.]*$|@/.test(word) && !word.includes("version-2"))].map(
         (word) => {
@@ -101,6 +106,20 @@ test.each([
 
 const id = "0123456789abcdef".repeat(4);
 const [docker, containerd] = [`/var/lib/docker/volumes/${id}/_data`, `/containers/${id}/volumes/${id}`];
+
+test.each([
+  [`/data /datalog@${docker}`, true],
+  [`/data /datalog@${docker} /data/version-2`, true],
+  ["/data", true],
+  ["/data /datalog", false],
+  [`/data@${docker} /datalog@${docker}`, false],
+  ["", false],
+  [`/data /datalog@${docker} /data/version-2/snapshot.0`, false],
+  [`/data /datalog@${docker} /data/version-2/log.1`, false],
+  [`/data /datalog@${docker} /datalog/version-2/log.1`, false],
+])("a container with %p would begin a log in /datalog that the next one lacks: %p", (words, isLost) => {
+  expect(wouldLoseFirstLog("/data", "/datalog", describeContainer(words)[1])).toBe(isLost);
+});
 
 test.each([
   ["only /data is the user's", `/data /datalog@${docker}`, undefined],
