@@ -61,6 +61,7 @@ export interface WatchCounts {
 export interface QuotaStatus {
   /** First part of the quota's path. */
   readonly namespace: string;
+  /** Each limit is the hard one if that is set, else the soft one; -1 for none. */
   readonly countLimit: number;
   readonly bytesLimit: number;
   readonly countUsage: number;
@@ -280,7 +281,7 @@ export interface StatusView {
   dataWatchCounts(): WatchCounts;
   dataWatchesBySession(): Iterable<readonly [sessionId: SessionId, paths: Iterable<string>]>;
   watchesByPath(kind: "data" | "child"): Iterable<readonly [path: string, sessionIds: Iterable<SessionId>]>;
-  /** True if everybody may list the parent of this path, or its nearest ancestor that exists. */
+  /** True if everybody may list each ancestor of this path that exists. */
   isPublic(path: string): boolean;
   quotas(): Iterable<QuotaStatus>;
   /** True if the newest digest that could be compared differed from the tree's, in any process. */

@@ -173,8 +173,8 @@ function sortByWallTime<T>(sets: Iterable<ExpirySet<T>>, clock: Clock): ExpirySe
 function readQuotas({ tree }: StatusHub): QuotaStatus[] {
   return Array.from(tree.quotas.list(), ({ path, limits, usage }) => ({
     namespace: path.split("/")[1],
-    countLimit: Number(limits.count),
-    bytesLimit: Number(limits.bytes),
+    countLimit: Number(limits.countHardLimit > -1n ? limits.countHardLimit : limits.count),
+    bytesLimit: Number(limits.byteHardLimit > -1n ? limits.byteHardLimit : limits.bytes),
     countUsage: Number(usage.count),
     bytesUsage: Number(usage.bytes),
   }));
@@ -205,11 +205,10 @@ function readConnectionStatus(connection: Connection): ConnectionStatus {
 
 function isPublic(path: string, { hub: { tree: { store, acls } }, access }: StatusOptions): boolean {
   // From the root down: a client may watch a path of any length that does not exist.
-  let ancestor = store.findPath("/");
-  for (let end = path.indexOf("/", 1); end > 0; end = path.indexOf("/", end + 1)) {
-    const next = store.findPath(path.slice(0, end));
-    if (next === noZnode) break;
-    ancestor = next;
+  for (let end = 0; end >= 0; end = path.indexOf("/", end + 1)) {
+    const ancestor = store.findPath(path.slice(0, end) || "/");
+    if (ancestor === noZnode) break;
+    if (!access.allows(acls.get(store.aclKeyOf(ancestor)), Perms.read, [])) return false;
   }
-  return access.allows(acls.get(store.aclKeyOf(ancestor)), Perms.read, []);
+  return true;
 }

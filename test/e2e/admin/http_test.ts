@@ -30,15 +30,17 @@ test("commands, metrics and probes answer on one port", async () => {
 });
 
 test.each([["srvr", false], ["dump,wchc,wchp", true]])(
-  "with the words %s, commands name the paths below a protected parent: %p",
+  "with the words %s, commands name the paths below a protected ancestor: %p",
   async (words, isNamed) => {
     const flags = [...server("0").slice(5), "--four-letter-words", words];
     const run = await startServer({ cfg: null, flags });
     const session = await WireSession.open(run);
     await session.create("/open");
     await session.create("/closed", { acl: [{ perms: 4, scheme: "world", id: "anyone" }] });
-    for (const path of ["/open/shown", "/closed/hidden"]) await session.create(path, { flags: 1 });
-    for (const path of ["/open", "/open/shown", "/closed/hidden", "/closed/missing/hidden"]) {
+    await session.create("/closed/open");
+    const ephemerals = ["/open/shown", "/closed/hidden", "/closed/open/hidden"];
+    for (const path of ephemerals) await session.create(path, { flags: 1 });
+    for (const path of ["/open", ...ephemerals, "/closed/missing/hidden"]) {
       await session.exists(path, true);
     }
     for (const name of ["dump", "watches", "watches_by_path", "wchp"]) {
