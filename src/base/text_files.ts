@@ -46,19 +46,22 @@ export function decodeLeniently(bytes: Uint8Array): string {
   return createTextDecoder(bytes, { isLenient: true }).decode(bytes);
 }
 
+const strictUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
 /**
  * Decodes a file that Apache reads too, such as zoo.cfg. It may also be in ISO 8859-1, as Java reads it, or
- * have a comment in any other encoding that extends ASCII.
+ * have a comment in any other encoding that extends ASCII. Such bytes do not change how the rest is read.
  *
  * @throws {EncodingError}
  */
 export function decodeApacheText(bytes: Uint8Array): string {
-  const plain = normalizeToUtf8(bytes);
-  try {
-    return decodeText(plain);
-  } catch {
-    return refuseZeroByte(decodeLatin1(plain));
-  }
+  return refuseZeroByte(decodeLatin1(normalizeToUtf8(bytes))).replace(/[\x80-\xff]+/g, (run) => {
+    try {
+      return strictUtf8.decode(Uint8Array.from(run, (each) => each.charCodeAt(0)));
+    } catch {
+      return run;
+    }
+  });
 }
 
 /** UTF-16 without a byte-order mark would pass as UTF-8 with a zero byte beside each letter. */

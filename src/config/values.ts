@@ -58,13 +58,23 @@ export function javaInteger(options: WholeOptions = {}): ValueType<number> {
   return makeIntegerType(options, decodePattern, decodeJavaInteger);
 }
 
+/** Like {@link decimalInteger}, for a number that Apache reads with 64 bits. */
+export function decimalLong(options: WholeOptions): ValueType<number> {
+  return decimalInteger({ min: -Infinity, max: Infinity, ...options });
+}
+
+/** Like {@link javaInteger}, for a number that Apache reads with 64 bits. */
+export function javaLong(options: WholeOptions): ValueType<number> {
+  return javaInteger({ min: -Infinity, max: Infinity, ...options });
+}
+
 function makeIntegerType(
   { min = -0x80000000, max = 0x7fffffff, unit }: WholeOptions,
   pattern: RegExp,
   read: (text: string) => number,
 ): ValueType<number> {
   const bounds = max === 0x7fffffff || max === Infinity
-    ? (min === -0x80000000 ? "" : `, at least ${min}`)
+    ? (min <= -0x80000000 ? "" : `, at least ${min}`)
     : `, from ${min} to ${max}`;
   return {
     schema: () => z.pipe(makePatternSchema(pattern, read), z.number().check(z.gte(min), z.lte(max))),

@@ -1,6 +1,17 @@
 import { keeperFeatureNames } from "../../base/keeper_feature_names.ts";
 import { defineSetting, markFileOnly, markJavaOnly } from "../key_row.ts";
-import { bytes, decimalInteger, flag, javaInteger, ms, nonEmptyText, port, someOf, text } from "../values.ts";
+import {
+  bytes,
+  decimalInteger,
+  flag,
+  javaInteger,
+  javaLong,
+  ms,
+  nonEmptyText,
+  port,
+  someOf,
+  text,
+} from "../values.ts";
 
 /** Keys for the client port, sessions and requests. */
 export const clientKeys = {
@@ -64,7 +75,7 @@ export const clientKeys = {
     default: 0,
     about: "maximum number of reads in a multiRead; 0 is no limit. Apache's default is 1000",
   }),
-  "multiRead.maxResponseBytes": defineSetting(javaInteger({ max: Infinity, unit: bytes }), {
+  "multiRead.maxResponseBytes": defineSetting(javaLong({ unit: bytes }), {
     default: 0,
     about: "maximum size of a multiRead's data and names; 0 applies only the [limit for all " +
       "replies](limits.md#memory)",

@@ -1,5 +1,16 @@
 import { defineSetting, markFileOnly } from "../key_row.ts";
-import { decimalInteger, flag, hours, javaInteger, ms, oneOf, path, yesOrNo } from "../values.ts";
+import {
+  decimalInteger,
+  decimalLong,
+  flag,
+  hours,
+  javaInteger,
+  javaLong,
+  ms,
+  oneOf,
+  path,
+  yesOrNo,
+} from "../values.ts";
 
 /** Keys for the txn log and snapshots. */
 export const diskKeys = {
@@ -22,11 +33,11 @@ export const diskKeys = {
     default: true,
     about: "with `no`, writes are acknowledged without an fsync, and a power failure can lose them",
   }),
-  "fsync.warningthresholdms": defineSetting(javaInteger({ min: 0, unit: ms }), {
+  "fsync.warningthresholdms": defineSetting(javaLong({ min: 0, unit: ms }), {
     default: 1000,
     about: "log any fsync slower than this",
   }),
-  flushDelay: defineSetting(javaInteger({ min: 0, unit: ms }), {
+  flushDelay: defineSetting(javaLong({ min: 0, unit: ms }), {
     default: 0,
     about: "wait this long for more txns before an fsync. A lone write waits about three times as long " +
       "as in Apache",
@@ -35,11 +46,11 @@ export const diskKeys = {
     default: 1000,
     about: "start the fsync before `flushDelay` has passed if this many txns are waiting",
   }),
-  preAllocSize: defineSetting(decimalInteger({ max: Infinity, unit: "KB" }), {
+  preAllocSize: defineSetting(decimalLong({ unit: "KB" }), {
     default: 65_536,
     about: "a transaction log is preallocated in steps of this size; 0 turns preallocation off",
   }),
-  txnLogSizeLimitInKb: defineSetting(javaInteger({ min: -1, max: Infinity, unit: "KB" }), {
+  txnLogSizeLimitInKb: defineSetting(javaLong({ min: -1, unit: "KB" }), {
     default: -1,
     about: "maximum size of a txn log file, without its preallocated zeros; -1 is no limit",
   }),
@@ -47,7 +58,7 @@ export const diskKeys = {
     default: 100_000,
     about: "maximum number of txns between two snapshots; a value below 2 counts as 2",
   }),
-  snapSizeLimitInKb: defineSetting(javaInteger({ min: -1, max: Infinity, unit: "KB" }), {
+  snapSizeLimitInKb: defineSetting(javaLong({ min: -1, unit: "KB" }), {
     default: 4_194_304,
     about: "maximum size of the txns between two snapshots; -1 is no limit",
   }),

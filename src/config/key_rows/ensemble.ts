@@ -5,6 +5,7 @@ import {
   flag,
   fraction,
   javaInteger,
+  javaLong,
   ms,
   oneOf,
   path,
@@ -112,11 +113,11 @@ export const ensembleKeys = {
     default: 60_000,
     about: "maximum interval before a vote is resent",
   }),
-  "observer.reconnectDelayMs": defineSetting(javaInteger({ min: 0, unit: ms }), {
+  "observer.reconnectDelayMs": defineSetting(javaLong({ min: 0, unit: ms }), {
     default: 0,
     about: "an observer that lost its leader waits a random time up to this long before it reconnects",
   }),
-  "observer.election.DelayMs": defineSetting(javaInteger({ min: 0, unit: ms }), {
+  "observer.election.DelayMs": defineSetting(javaLong({ min: 0, unit: ms }), {
     default: 200,
     about: "additional random wait before an observer looks for the next leader",
   }),

@@ -6,7 +6,19 @@ import {
   markFileOnly,
   markJavaOnly,
 } from "../key_row.ts";
-import { bytes, decimalInteger, flag, fraction, javaInteger, ms, oneOf, port, text } from "../values.ts";
+import {
+  bytes,
+  decimalInteger,
+  decimalLong,
+  flag,
+  fraction,
+  javaInteger,
+  javaLong,
+  ms,
+  oneOf,
+  port,
+  text,
+} from "../values.ts";
 
 const connectionFactory: KeyRow<string> = {
   ...text,
@@ -34,24 +46,24 @@ export const keysWithoutEffect = {
   }),
   ...describeApacheOnlyKeys("tuning of threads and their queues", {
     "quorum.cnxn.threads.size": markFileOnly(defineNoEffectKey(decimalInteger(), 20)),
-    maxWriteQueuePollTime: defineNoEffectKey(javaInteger({ min: 0, unit: ms })),
+    maxWriteQueuePollTime: defineNoEffectKey(javaLong({ min: 0, unit: ms })),
     "follower.skipLearnerRequestToNextProcessor": defineNoEffectKey(flag, false),
     forward_learner_requests_to_commit_processor_disabled: defineNoEffectKey(flag, false),
     "nio.numSelectorThreads": defineNoEffectKey(javaInteger()),
     "nio.numWorkerThreads": defineNoEffectKey(javaInteger()),
     "nio.directBufferBytes": defineNoEffectKey(javaInteger(), 65_536),
-    "nio.shutdownTimeout": defineNoEffectKey(javaInteger({ unit: ms }), 5000),
+    "nio.shutdownTimeout": defineNoEffectKey(javaLong({ unit: ms }), 5000),
     "commitProcessor.numWorkerThreads": defineNoEffectKey(javaInteger()),
     "commitProcessor.maxReadBatchSize": defineNoEffectKey(javaInteger(), -1),
     "commitProcessor.maxCommitBatchSize": defineNoEffectKey(javaInteger(), 1),
-    "commitProcessor.shutdownTimeout": defineNoEffectKey(javaInteger({ unit: ms }), 5000),
+    "commitProcessor.shutdownTimeout": defineNoEffectKey(javaLong({ unit: ms }), 5000),
     "request_throttler.shutdownTimeout": defineNoEffectKey(javaInteger({ unit: ms }), 10_000),
   }),
   ...describeApacheOnlyKeys("monitoring of the JVM", {
     "jvm.pause.monitor": markFileOnly(defineNoEffectKey(flag, false)),
-    "jvm.pause.info-threshold.ms": markFileOnly(defineNoEffectKey(decimalInteger({ unit: ms }), 1000)),
-    "jvm.pause.warn-threshold.ms": markFileOnly(defineNoEffectKey(decimalInteger({ unit: ms }), 10_000)),
-    "jvm.pause.sleep.time.ms": markFileOnly(defineNoEffectKey(decimalInteger({ unit: ms }), 500)),
+    "jvm.pause.info-threshold.ms": markFileOnly(defineNoEffectKey(decimalLong({ unit: ms }), 1000)),
+    "jvm.pause.warn-threshold.ms": markFileOnly(defineNoEffectKey(decimalLong({ unit: ms }), 10_000)),
+    "jvm.pause.sleep.time.ms": markFileOnly(defineNoEffectKey(decimalLong({ unit: ms }), 500)),
     "metricsProvider.exportJvmInfo": defineNoEffectKey(flag, true),
   }),
   ...describeApacheOnlyKeys("a file that breaks ties in an ensemble of two", {

@@ -1,5 +1,5 @@
 import { defineSetting, markJavaOnly } from "../key_row.ts";
-import { flag, javaInteger, ms, size } from "../values.ts";
+import { flag, javaInteger, javaLong, ms, size } from "../values.ts";
 
 /** Keys for the tree and its limits. */
 export const znodeKeys = {
@@ -12,7 +12,10 @@ export const znodeKeys = {
     about: "also read TTLs as ZooKeeper 3.5.3 wrote them. It needs server ids below 128, or " +
       "ephemeral znodes look like TTL znodes",
   }),
-  enforceQuota: defineSetting(flag, { default: false, about: "refuse writes over a hard quota" }),
+  enforceQuota: defineSetting(flag, {
+    default: false,
+    about: "refuse writes over a hard quota, and log a warning over a soft one",
+  }),
   maxMemoryBytes: defineSetting(size, {
     defaultText: "the memory of the container or machine",
     about: "the [memory](limits.md#memory) that the server divides among its tree and queues. Only " +
@@ -31,7 +34,7 @@ export const znodeKeys = {
     default: 10_000,
     about: "maximum number of containers and TTL znodes to delete in a minute",
   }),
-  "znode.container.maxNeverUsedIntervalMs": defineSetting(markJavaOnly(javaInteger({ min: 0, unit: ms })), {
+  "znode.container.maxNeverUsedIntervalMs": defineSetting(markJavaOnly(javaLong({ min: 0, unit: ms })), {
     default: 0,
     about: "a container that never had a child is deleted after this time; 0 is never. " +
       "Apache 3.10 has 5 minutes",

@@ -48,6 +48,8 @@ describe("a text file", () => {
 
   test("may be in ISO 8859-1, or have a comment in GBK, if Apache reads it too", () => {
     expect(decodeApacheText(Buffer.from(text, "latin1"))).toBe(text);
+    const mixed = Buffer.concat([Buffer.from("/* Jürgen */ ", "latin1"), Buffer.from('user_zoë="密码"')]);
+    expect(decodeApacheText(mixed)).toBe('/* Jürgen */ user_zoë="密码"');
     expect(decodeApacheText(Buffer.from("#\xc5\xe4\xd6\xc3\na=1", "latin1"))).toEndWith("\na=1");
   });
 

@@ -113,6 +113,22 @@ describe("a line of zoo.cfg", () => {
   });
 
   test.each([
+    "znode.container.maxNeverUsedIntervalMs",
+    "flushDelay",
+    "maxWriteQueuePollTime",
+    "fsync.warningthresholdms",
+    "observer.reconnectDelayMs",
+    "observer.election.DelayMs",
+    "nio.shutdownTimeout",
+    "commitProcessor.shutdownTimeout",
+    "jvm.pause.info-threshold.ms",
+    "jvm.pause.warn-threshold.ms",
+    "jvm.pause.sleep.time.ms",
+  ])("%s takes a time of 64 bits", (key) => {
+    expect(() => load(withLine(`${key}=9223372036854775807`))).not.toThrow();
+  });
+
+  test.each([
     ["tickTime=4294967296", "must be a whole number of milliseconds, at least 1, at most 2147483647"],
     ["snapCount=-4294967296", "must be a whole number, at least -2147483648"],
     ["tickTime=0", "must be a whole number of milliseconds, at least 1"],
