@@ -8,7 +8,7 @@ import type { AuthId } from "../protocol/acl.ts";
 import { sessionIdToHex } from "../protocol/session_id.ts";
 import type { ClientMemory, ClosingUse } from "./client_memory.ts";
 import type { Connection } from "./connection.ts";
-import { detectForeignProtocol } from "./foreign_protocol.ts";
+import { detectForeignProtocol, readLengthAsText } from "./foreign_protocol.ts";
 import type { ClientHubOptions } from "./client_hub_options.ts";
 import type { ConnectionTable } from "./connection_table.ts";
 import { isLoopback } from "../base/host.ts";
@@ -146,6 +146,10 @@ export class Admission {
       const mistake = logTexts.foreignProtocol(protocol);
       const text = `Client disconnected: ${mistake} for ZooKeeper clients without TLS`;
       return this.#warn(text, client);
+    }
+    const word = client.sessionId === 0n ? readLengthAsText(length) : undefined;
+    if (word !== undefined) {
+      return this.#warn("Client disconnected: it sent an unknown four-letter word", client, { word });
     }
     if (length > frameBytesMax) metrics.largeRequestsRejected.add(1);
     this.#warn(

@@ -12,6 +12,11 @@ const tlsStart = 0x1603;
  */
 export function detectForeignProtocol(length: number): "HTTP" | "TLS" | undefined {
   if (length >>> 16 === tlsStart) return "TLS";
+  return httpStarts.includes(readLengthAsText(length) ?? "") ? "HTTP" : undefined;
+}
+
+/** @returns The four bytes of a frame's length, if they are ASCII text, such as a mistyped word. */
+export function readLengthAsText(length: number): string | undefined {
   const text = String.fromCharCode(length >>> 24, length >>> 16 & 0xff, length >>> 8 & 0xff, length & 0xff);
-  return httpStarts.includes(text) ? "HTTP" : undefined;
+  return /^[ -~\t\r\n]+$/.test(text) ? text : undefined;
 }

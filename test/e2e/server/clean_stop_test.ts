@@ -1,7 +1,8 @@
 /** The compiled server closes connections without a reset, and stops cleanly in every phase. */
-import { writeFileSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
+import { fourLetterWord } from "../../../src/local_ensemble/four_letter_word.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { type RunningProcess, startProcess } from "../../kit/process.ts";
 import { startServer } from "../../kit/server.ts";
@@ -27,6 +28,30 @@ test("connections that the server ends are not reset", async () => {
   expect(await overLimit.expectClose()).toBe("fin");
   for (const one of [session, second]) await one.close();
   expect(await server.stop()).toMatchObject({ code: 0 });
+});
+
+test("a mistyped word is logged as one, and does not count as a large request", async () => {
+  const server = await startServer();
+  for (const text of ["rouk\n", "RUOK", "pfev", "\x7f\xff\xff\xff"]) {
+    const connection = await WireConnection.open(server);
+    connection.send(Buffer.from(text, "latin1"));
+    await connection.expectClose();
+  }
+  expect(await fourLetterWord(server, "mntr")).toContain("zk_large_requests_rejected\t1\n");
+  expect((await server.stop()).err).toMatch(/unknown four-letter word .*word=rouk/);
+});
+
+test("a stop right after the start leaves a snapshot with the replayed txns", async () => {
+  const dataDir = makeTempDir();
+  const first = await startServer({ dataDir });
+  const session = await WireSession.open(first);
+  for (let count = 0; count < 4; count++) await session.create(`/${count}`, { data: "x".repeat(500_000) });
+  await session.close();
+  await first.stop();
+  const second = startZoon(["server", "--client-port", "0", "--data-dir", dataDir]);
+  await second.line(/^ready /);
+  expect(await second.stop()).toMatchObject({ code: 0 });
+  expect(readdirSync(join(dataDir, "version-2"))).toContain("snapshot.6");
 });
 
 /** Starts one of three members, whose own name is `host`. */
