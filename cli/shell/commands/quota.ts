@@ -24,8 +24,12 @@ const keys = {
 } as const satisfies Record<string, keyof StatsTrack>;
 
 const limitFlags = {
-  count: { short: "n", value: "val", about: "Soft limit on znodes: the server logs a warning above it" },
-  bytes: { short: "b", value: "val", about: "Soft limit on bytes of data" },
+  count: {
+    short: "n",
+    value: "val",
+    about: "Soft limit on znodes, above which the server warns; needs enforceQuota=true",
+  },
+  bytes: { short: "b", value: "val", about: "Soft limit on bytes of data; needs enforceQuota=true" },
   "count-hard": { short: "N", value: "val", about: "Hard limit on znodes; needs enforceQuota=true" },
   "bytes-hard": {
     short: "B",
