@@ -18,7 +18,7 @@ import {
   readProcLink,
 } from "../kit/process/port_owner.ts";
 import { isSameDirectory } from "../server_config/same_directory.ts";
-import { findStorage, type ServerStorage } from "./server_storage.ts";
+import { findStorage, isSetAside, type ServerStorage } from "./server_storage.ts";
 import { isProcessRunning } from "../../../src/io/process/is_running.ts";
 import { processIdentity } from "../../../src/io/process/process_identity.ts";
 
@@ -40,12 +40,13 @@ const endingMsMax = 3000;
  * @returns For example `process 4711 (java) has /data/version-2/log.1 open`; undefined if there is none.
  */
 export function findProcessUsingData(
-  { config, dirs, isConfigured }: ServerStorage,
+  storage: ServerStorage,
   procDirectory = "/proc",
 ): string | undefined {
+  const { config, dirs, isConfigured } = storage;
   const user = findDataUser(dirs, "any", procDirectory);
   if (user !== undefined) return user.description;
-  const port = isConfigured ? config.client?.port ?? 0 : 0;
+  const port = isConfigured && !isSetAside(storage) ? config.client?.port ?? 0 : 0;
   const owner = port > 0 ? findPortOwner(port, procDirectory) : undefined;
   return owner === undefined || owner.outgoing === true
     ? undefined

@@ -45,6 +45,17 @@ test.each([
   expect(findProcessUsingData(findStorage(scratch + "-2"), proc)).toBeUndefined();
 });
 
+test.skipIf(process.platform !== "linux")(
+  "a process on the client port uses the data, but no copy beside it",
+  () => {
+    using listener = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
+    const directory = makeTempDir();
+    writeFileSync(join(directory, "zoo.cfg"), `dataDir=${directory}\nclientPort=${listener.port}\n`);
+    expect(findProcessUsingData(findStorage(directory))).toContain("is using its client port");
+    expect(findProcessUsingData(findStorage(join(directory, "version-2.rescue")))).toBeUndefined();
+  },
+);
+
 test("a process that has another directory under the same path does not use it", () => {
   const log = join(dataDir, "version-2", "log.1");
   const own = procWith("container", { open: log });
