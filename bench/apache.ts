@@ -4,6 +4,7 @@ import type { Result } from "../cli/bench/result.ts";
 import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
+import { measureDistance } from "./distance.ts";
 import { failoverRows } from "./failover.ts";
 import { memoryRows } from "./large_tree.ts";
 import { alternate, basicLoads, type Loads, roundsOf, startBench, warmUp, warmUpLoad } from "./load.ts";
@@ -53,8 +54,16 @@ const watchRoundSeconds = 5;
 
 const about =
   `Compares dist/zoon with Apache ZooKeeper ${apacheVersion}, which it installs if it is missing. ` +
-  "Takes about 20 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
-const options = benchCommand("bench:apache", about, ["three", "one", "starts", "shell", "memory", "failover"])
+  "Takes about 25 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
+const options = benchCommand("bench:apache", about, [
+  "three",
+  "one",
+  "apart",
+  "starts",
+  "shell",
+  "memory",
+  "failover",
+])
   .option("--rounds <n>", "rounds of each load; an even number", createWholeNumberParser(2, 1000), 4)
   .option("--kills <n>", "leaders that are killed on each side", createWholeNumberParser(1, 1000), 5).parse()
   .opts();
@@ -72,6 +81,7 @@ await runBench("bench:apache", options, async (rig) => {
   for (const [part, shape] of Object.entries(shapes).toReversed()) {
     if (rig.wants(part)) loads.unshift([shape.title, await measureLoads(rig, shape, slowFsync)]);
   }
+  const apart = rig.wants("apart") ? await measureDistance(rig, options.rounds) : undefined;
   const surroundings = rig.surroundings(apacheVersion);
   const pages = {
     "performance.md": [
@@ -79,11 +89,12 @@ await runBench("bench:apache", options, async (rig) => {
       ...loads.map(([title, measured]) => rateTable(title, measured)),
       ...rows.length > 0 ? [ratioTable("Apache", rows.filter(hasRange))] : [],
     ].join("\n\n"),
+    ...apart && { "performance.md#apart": `${surroundings}\n\n${apart.table}` },
     "measurements.md": [surroundings, ...loads.map(([title, measured]) => costTable(title, measured))].join(
       "\n\n",
     ),
   };
-  return { pages, figures: { rows, loads: Object.fromEntries(loads) } };
+  return { pages, figures: { rows, loads: Object.fromEntries(loads), apart: apart?.rows } };
 });
 
 /** The rounds of one load, Zoon's and Apache's. Reads are not measured on the slow disk. */

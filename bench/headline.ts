@@ -27,6 +27,7 @@ const headlines = [
   ["writes per second, 48 clients", "set, 48 clients", 1, rate],
   ["writes per second, 48 clients, slow disk", "set, 48 clients", 4, rate],
   ["writes per second, 1 client", "set, 1 client", 1, rate],
+  ["time of a write at a follower, servers 2 ms apart", "a write at a follower, ms", 1, time],
   ["memory of a server with a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, size],
   ["time to start three servers", "three servers: start to ready, ms", 1, time],
   [

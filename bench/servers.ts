@@ -41,6 +41,8 @@ export interface ServerOptions {
   readonly observers?: number;
   /** Each member of an ensemble also gets a `secureClientPort`, and the load goes there. */
   readonly hasSecurePorts?: boolean;
+  /** The members of an ensemble reach each other through proxies. The load does not. */
+  readonly hasProxies?: boolean;
 }
 
 /** @returns The keys of zoo.cfg with which either side serves TLS at its `secureClientPort`. */
@@ -100,6 +102,7 @@ export async function startEnsemble(rig: Rig, side: Side, options: ServerOptions
   const members = alike(side === "zoon" ? side : `apache-${version}`, voters + observers, observers);
   const ensemble = await createEnsemble(members, {
     ...{ dir: rig.directory(side), binary, heapMb: options.heapMb ?? defaultHeapMb, base: sampleCfg(), cfg },
+    hasProxies: options.hasProxies,
     onDeath: (what) => what.includes("SIGKILL") || rig.say(`${side}: ${what}`),
   });
   const servers = ensemble.members.map(({ host, port }) => ({ host, port }));
