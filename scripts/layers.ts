@@ -59,6 +59,7 @@ const sharedModules: Readonly<Record<string, number>> = {
   "lib/status": 5,
   "lib/subtrees": 5,
   "lib/checks": 6,
+  "lib/current_data": 6,
 };
 
 /** Folders of cli/ that hold several commands or modules. */

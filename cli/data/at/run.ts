@@ -1,5 +1,5 @@
 import { isTerminal } from "../../../src/io/process/is_terminal.ts";
-import { loadMoment } from "../../lib/server_data/look_back/load_moment.ts";
+import { loadCheckedMoment } from "../../lib/current_data/log_end.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
@@ -55,7 +55,7 @@ export async function runAt(
   const isFlag = (word: string) => word.startsWith("--");
   const before = words.slice(0, start);
   const moment = before.filter((word) => !isFlag(word)).join(" ");
-  const tree = await loadMoment(dataDir, moment);
+  const tree = await loadCheckedMoment(dataDir, moment);
   if (isTerminal(2)) writeErr(`As of zxid 0x${zxidToHex(tree.lastProcessedZxid)}\n`);
   const client = makePastClient(tree);
   const session = {

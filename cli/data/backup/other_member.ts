@@ -1,10 +1,8 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { CliError } from "../../lib/kit/errors.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { findZooCfgOfData } from "../../lib/server_config/installation.ts";
-import { findStorage, type ServerStorage } from "../../lib/server_data/server_storage.ts";
+import { findConfiguredStorage } from "../../lib/server_data/server_storage.ts";
 import { isEnsemble } from "../../lib/local_ensemble/ensemble_directory.ts";
 
 /**
@@ -27,15 +25,4 @@ export function suggestOtherMember(config: ServerConfig, installed?: string): st
   return isEnsemble(local) && existsSync(home)
     ? `Save the data of another member: zoon backup save ${quoteForShell(home)} FILE`
     : `Save the data of another member, such as server.${other.id} on ${other.addresses[0].host}`;
-}
-
-/** @returns The storage by the zoo.cfg that names a data directory; undefined without a valid one. */
-export function findConfiguredStorage(dataDir: string, installed?: string): ServerStorage | undefined {
-  const zooCfg = findZooCfgOfData(dataDir, installed);
-  try {
-    return zooCfg === undefined ? undefined : findStorage(zooCfg);
-  } catch (error) {
-    if (error instanceof CliError) return undefined;
-    throw error;
-  }
 }

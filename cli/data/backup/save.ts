@@ -7,11 +7,12 @@ import { formatBytes } from "../../lib/kit/text/quantities.ts";
 import type { CredentialFlags } from "../../lib/connect/client_flags.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { isNow, loadMoment } from "../../lib/server_data/look_back/load_moment.ts";
+import { loadCheckedMoment } from "../../lib/current_data/log_end.ts";
+import { isNow } from "../../lib/server_data/look_back/load_moment.ts";
 import { chooseMemberDataDir } from "../../lib/server_data/look_back/target_data.ts";
+import { checkServing } from "../../lib/current_data/check_serving.ts";
 import { warnOfStaleData } from "../../lib/server_data/stale_data.ts";
 import { explainStorageError } from "../../lib/server_data/storage_failure.ts";
-import { checkServing } from "./check_serving.ts";
 import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
 import { type LoadedServer, loadServer } from "./load_server.ts";
 import { NewFile } from "./new_file.ts";
@@ -65,10 +66,13 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
 
 async function load(source: string, { at, requireServing }: SaveFlags): Promise<LoadedServer> {
   if (at === undefined) {
-    return await loadServer(source, (storage) => checkServing(storage, requireServing === true));
+    const advise = (server: string) =>
+      `Nothing was saved: save the data of ${server}, which serves clients. ` +
+      "To save this server's data anyway, add --at now";
+    return await loadServer(source, (storage) => checkServing(storage, advise, requireServing === true));
   }
   if (isNow(at)) return await loadServer(chooseMemberDataDir(source), warnOfStaleData);
-  return { tree: await loadMoment(source, at, "write"), cursor: null };
+  return { tree: await loadCheckedMoment(source, at, "write"), cursor: null };
 }
 
 async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<Saved> {

@@ -19,6 +19,7 @@ import type { CredentialFlags } from "../../lib/connect/client_flags.ts";
 import { readCredentials } from "../../lib/connect/credentials.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
+import { loadCheckedMoment } from "../../lib/current_data/log_end.ts";
 import { loadMoment } from "../../lib/server_data/look_back/load_moment.ts";
 import { findStorage } from "../../lib/server_data/server_storage.ts";
 import { chooseTargetData } from "../../lib/server_data/look_back/target_data.ts";
@@ -135,7 +136,7 @@ export async function loadSide(
     );
   }
   const { dataDir } = isEnsemble(other) ? await chooseTargetData({ ...flags, server: other }) : flags;
-  return { tree: await loadMoment(dataDir, text) };
+  return { tree: await loadCheckedMoment(dataDir, text) };
 }
 
 /** True if an operand names a running ensemble. */

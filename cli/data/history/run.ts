@@ -13,7 +13,7 @@ import { readDisk } from "../../lib/server_data/reading_progress.ts";
 import { readTime, showTime } from "../../lib/kit/text/times.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
-import { warnOfStaleData } from "../../lib/server_data/stale_data.ts";
+import { checkLogEnd } from "../../lib/current_data/log_end.ts";
 
 export interface HistoryFlags {
   readonly dataDir?: string;
@@ -29,7 +29,6 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
   const storage = findStorage(await chooseData(flags.dataDir));
   const directory = storage.dirs.logs;
   if (!nodeDisk.exists(directory)) throw noDataError(directory, storage.config);
-  warnOfStaleData(storage);
   const output = new LineOutput();
   const note = (text: string) => {
     output.end();
@@ -64,6 +63,8 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
   } finally {
     output.end();
   }
+  // The changes are printed even so: they are true, and their zxids work with `at` and `undelete`.
+  await checkLogEnd(storage);
   if (count > 0) return ExitCode.done;
   const since = sinceMs === undefined ? "" : ` since ${showTime(sinceMs)}`;
   note(begin === "" ? `there are no txns in ${directory}${since}` : `no changes to ${path} since ${begin}`);

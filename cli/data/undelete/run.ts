@@ -1,12 +1,14 @@
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { openSessionFromFlags } from "../../lib/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { chooseTargetData } from "../../lib/server_data/look_back/target_data.ts";
-import { findPastFiles, formatMoment, loadMoment } from "../../lib/server_data/look_back/load_moment.ts";
+import { findPastFiles, formatMoment } from "../../lib/server_data/look_back/load_moment.ts";
+import { checkLogEnd, loadCheckedMoment } from "../../lib/current_data/log_end.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { ephemeralError, loadTreeBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
 import { type PlanFlags, restorePath } from "../../lib/subtrees/plans/restore_path.ts";
@@ -32,8 +34,8 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   const oldPath = withChroot(chroot, path);
   // Load the tree before opening the session, which could otherwise expire during the load.
   const tree = flags.at === undefined
-    ? loadDeleted(oldPath, flags)
-    : await loadMoment(flags.dataDir, flags.at, "write");
+    ? await loadDeleted(oldPath, flags)
+    : await loadCheckedMoment(flags.dataDir, flags.at, "write");
   const top = tree.store.findPath(oldPath);
   if (top === noZnode) throw failure(`${oldPath} did not exist at ${flags.at}`);
   if (readZnodeContent(tree, top, "") === null) throw ephemeralError(oldPath);
@@ -42,9 +44,15 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   return ExitCode.done;
 }
 
-function loadDeleted(path: string, { dataDir, json }: UndeleteFlags & { dataDir: string }): DataTree {
+async function loadDeleted(
+  path: string,
+  { dataDir, json }: UndeleteFlags & { dataDir: string },
+): Promise<DataTree> {
   const files = findPastFiles(dataDir);
   const found = loadTreeBeforeDeletion(files, path);
+  const ending = found &&
+    `. To use this server's data anyway, add --at 0x${zxidToHex(found.deletion.firstZxid - 1)}`;
+  await checkLogEnd(files.storage, ending ?? "");
   if (found === null) {
     throw failure(
       `The logs in ${files.dirs.logs} have no deletion of ${path}. Use --at to restore the state at a given time`,

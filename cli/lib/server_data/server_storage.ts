@@ -12,6 +12,7 @@ import { CliError, wrongUsage } from "../kit/errors.ts";
 import { adviseOnStartingServer } from "../connect/which_server/installed_config.ts";
 import { quoteForShell } from "../kit/text/shell_word.ts";
 import { collectConfigSources } from "../server_config/config_sources.ts";
+import { findZooCfgOfData } from "../server_config/installation.ts";
 import { formatNearbyDataHint } from "./data_near_config.ts";
 
 /** Where a server keeps its data. */
@@ -158,4 +159,15 @@ function isUnusedSinceDecision(
 /** @returns What to do if the txn log of a server is not beside its snapshots. */
 export function adviseOnDataLogDir(word: string): string {
   return `If the server has a dataLogDir, name its zoo.cfg in place of ${word}`;
+}
+
+/** @returns The storage by the zoo.cfg that names a data directory; undefined without a valid one. */
+export function findConfiguredStorage(dataDir: string, installed?: string): ServerStorage | undefined {
+  const zooCfg = findZooCfgOfData(dataDir, installed);
+  try {
+    return zooCfg === undefined ? undefined : findStorage(zooCfg);
+  } catch (error) {
+    if (error instanceof CliError) return undefined;
+    throw error;
+  }
 }

@@ -18,7 +18,7 @@ import {
   type PastFiles,
 } from "./past.ts";
 import type { DataTree } from "../../../../src/tree/data_tree.ts";
-import { findStorage, noDataError } from "../server_storage.ts";
+import { findStorage, isMember, noDataError, type ServerStorage } from "../server_storage.ts";
 import { reportMismatch } from "../digest_mismatch.ts";
 import { newTree } from "../new_tree.ts";
 import { readDisk } from "../reading_progress.ts";
@@ -31,13 +31,12 @@ import { warnOfStaleData } from "../stale_data.ts";
 import { chooseData } from "./target_data.ts";
 
 /** @returns The files of the server that `--data-dir` names. @throws {CliError} If there are none. */
-export function findPastFiles(path: string): PastFiles {
+export function findPastFiles(path: string): PastFiles & { readonly storage: ServerStorage } {
   const storage = findStorage(path);
   const { dirs, config } = storage;
   const missing = [dirs.snapshots, dirs.logs].find((directory) => !nodeDisk.exists(directory));
   if (missing !== undefined) throw noDataError(missing, config);
-  warnOfStaleData(storage);
-  return { disk: readDisk, dirs };
+  return { disk: readDisk, dirs, storage };
 }
 
 export function isNow(moment: string): boolean {
@@ -49,6 +48,7 @@ export function isNow(moment: string): boolean {
  *
  * @param dataDir Names a server, as for {@link findPastFiles}.
  * @param moment A time, a zxid, or `now`.
+ * @param onLogEnd Is called if a member's logs end before the time, with their last zxid.
  * @throws {CliError} If it is none of these, or the files do not reach back to it. The message says how far
  *   they reach.
  */
@@ -56,6 +56,7 @@ export async function loadMoment(
   dataDir: string | undefined,
   moment: string,
   use: TimeUse = "show",
+  onLogEnd: (storage: ServerStorage, zxid: Zxid) => Promise<void> | void = warnOfStaleData,
 ): Promise<DataTree> {
   const zxid = isNow(moment) ? Infinity : readZxid(moment);
   const timeMs = zxid === null ? await readTime(moment, use) : 0;
@@ -68,6 +69,13 @@ export async function loadMoment(
   if (zxid !== null && zxid !== Infinity) {
     explainStorageErrors(files, () => checkLoadedZxid(files, moment.trim(), zxid, tree));
   }
+  const { storage } = files;
+  const findNewestZxid = () => explainStorageErrors(files, () => findNewestMoment(files))?.zxid ?? 0;
+  const isAtEnd = zxid === null
+    ? isMember(storage) && findNewestZxid() <= tree.lastProcessedZxid
+    : zxid === Infinity;
+  if (isAtEnd) await onLogEnd(storage, tree.lastProcessedZxid);
+  else warnOfStaleData(storage);
   return tree;
 }
 

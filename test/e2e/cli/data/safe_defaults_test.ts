@@ -113,7 +113,7 @@ test.if(process.platform === "linux")(
   },
 );
 
-test("backup save refuses a member that does not serve, as long as another member does", async () => {
+test("backup save and a look back refuse a member that does not serve, as long as another member does", async () => {
   await using ensemble = await createEnsemble(alike("zoon"));
   for (const member of ensemble.members) member.start();
   await ensemble.settled();
@@ -145,9 +145,19 @@ test("backup save refuses a member that does not serve, as long as another membe
     .toMatchObject(refusal);
   const warning = { code: 0, err: expect.stringContaining("may be out of date") };
   expect(await save("--at", "now", zooCfg)).toMatchObject(warning);
-  expect((await runZoon(["at", new Date().toISOString(), "exists", "/a", "--data-dir", zooCfg])).code).toBe(
-    0,
-  );
+  const lookBack = (...words: string[]) => runZoon([...words, "--data-dir", zooCfg]);
+  const outOfDate = { code: 1, err: expect.stringMatching(/out of date.*Use the data of 127.0.0.1:\d+/) };
+  const refused = await lookBack("at", new Date().toISOString(), "exists", "/a");
+  expect(await lookBack("at", /write (0x\w+)/.exec(refused.err)![1], "exists", "/a")).toMatchObject(warning);
+  expect(refused).toMatchObject({ ...outOfDate, out: "" });
+  expect(await lookBack("at", "now", "exists", "/a")).toMatchObject(outOfDate);
+  expect(await lookBack("undelete", "/a", "-s", others[0].address)).toMatchObject(outOfDate);
+  expect(await lookBack("history", "/a")).toMatchObject({
+    ...outOfDate,
+    out: expect.stringContaining("create"),
+  });
+  expect(await runZoon(["diff", stopped.dataDir, stopped.dataDir], { env: { ZOOCFG: zooCfg } }))
+    .toMatchObject(warning);
 
   await others[0].stop();
   await until("no quorum", async () => (await others[1].word("srvr")).includes("not currently serving"));

@@ -2,23 +2,22 @@ import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { findMember, isWildcard } from "../../../src/quorum/membership.ts";
 import { findNewestTxn, readLogEnd } from "../../../src/storage/recovery/inspect.ts";
-import { getClientTls } from "../../lib/connect/client_tls.ts";
-import { readInstalledAddresses } from "../../lib/connect/which_server/installed_addresses.ts";
-import { readConnectionString } from "../../lib/connect/server_addresses.ts";
-import { failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { writeErr } from "../../lib/kit/output.ts";
-import { locateOwnServer } from "../../lib/server_config/own_server.ts";
-import { isSetAside, type ServerStorage } from "../../lib/server_data/server_storage.ts";
+import { getClientTls } from "../connect/client_tls.ts";
+import { readInstalledAddresses } from "../connect/which_server/installed_addresses.ts";
+import { readConnectionString } from "../connect/server_addresses.ts";
+import { failure, wrongUsage } from "../kit/errors.ts";
+import { writeErr } from "../kit/output.ts";
+import { locateOwnServer } from "../server_config/own_server.ts";
+import { findConfiguredStorage, isSetAside, type ServerStorage } from "../server_data/server_storage.ts";
 import {
   describeStaleData,
   isRunning,
   isUnloggedObserver,
   logsNothing,
   notRunning,
-} from "../../lib/server_data/stale_data.ts";
-import { readStatus, type ServerEvidence } from "../../lib/status/server_evidence.ts";
-import { isServingLearner, stateOf } from "../../lib/status/server_status.ts";
-import { findConfiguredStorage } from "./other_member.ts";
+} from "../server_data/stale_data.ts";
+import { readStatus, type ServerEvidence } from "../status/server_evidence.ts";
+import { isServingLearner, stateOf } from "../status/server_status.ts";
 
 const answerMaxMs = 5_000;
 /** A member that serves has logged a committed txn after this long, in ms. */
@@ -27,9 +26,14 @@ const logDelayMaxMs = 1_000;
 /**
  * Warns if the data of a server may be out of date.
  *
+ * @param advise Gets the address of a member that serves. Returns what to do, as sentences.
  * @throws {CliError} Instead of the warning, with `--require-serving`, or if another member serves.
  */
-export async function checkServing(named: ServerStorage, isRequired: boolean): Promise<void> {
+export async function checkServing(
+  named: ServerStorage,
+  advise: (server: string) => string,
+  isRequired = false,
+): Promise<void> {
   const storage = named.isConfigured ? named : findConfiguredStorage(named.config.storage.dataDir) ?? named;
   const { configFile } = storage.config;
   const own = configFile === undefined ? undefined : await locateOwnServer(configFile);
@@ -61,10 +65,7 @@ export async function checkServing(named: ServerStorage, isRequired: boolean): P
     const others = await Promise.all(all.split(",").filter((each) => each !== ownByName).map(ask));
     const other = others.find((each) => each.report?.mode === "leader") ?? others.find(isServing);
     if (other !== undefined && !(status?.problem && await keepsUpWithoutName(storage, other))) {
-      throw failure(
-        `${text}. Nothing was saved: save the data of ${other.server}, which serves clients. ` +
-          "To save this server's data anyway, add --at now",
-      );
+      throw failure(`${text}. ${advise(other.server)}`);
     }
   }
   writeErr(`zoon: warning: ${text}${isUnlogged ? ". Use a voter" : ""}\n`);
