@@ -1,5 +1,5 @@
 import { statfsSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { LogFields } from "../../../src/base/log.ts";
 import { describeConfigProblem } from "../../../src/config/config_error.ts";
@@ -7,7 +7,9 @@ import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { formatLogFields } from "../../../src/io/stderr_log.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
+import { findPurgeableFiles } from "../../../src/storage/snapshots/purge.ts";
 import { collectConfigSources } from "../server_config/config_sources.ts";
 import { checkData } from "./data_checks.ts";
 import { checkCertificates } from "./certificate_checks.ts";
@@ -25,7 +27,8 @@ import { findDataNearConfig } from "../server_data/data_near_config.ts";
 import { findRunningServerPid } from "../server_data/data_user.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
 
-const snapshotsMany = 10;
+/** A server may write this many snapshots between two purges. */
+const surplusSnapshotsMax = 7;
 const movedKeptMs = 8 * 24 * 3600 * 1000;
 /** Assumed rate at which a leader sends a snapshot over a slow disk or network, in bytes per second. */
 const snapshotBytesPerSecond = 50e6;
@@ -167,7 +170,7 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   const usage = `${snapshots.count} snapshots and ${logs.count} logs take ${size}`;
   if (storage.purge === undefined) {
     add("warning", `old files are never removed: ${usage}`, "autopurge.purgeInterval=1");
-  } else if (snapshots.count > snapshotsMany) {
+  } else if (countSurplusSnapshots(config, snapshots.count) > surplusSnapshotsMax) {
     add(
       "warning",
       usage,
@@ -205,6 +208,21 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
       `initLimit=${Math.ceil(2 * neededMs / config.tickMs)}`,
     );
   }
+}
+
+/** @returns The number of snapshots that the configuration does not keep. */
+function countSurplusSnapshots(
+  { storage: { dataDir, dataLogDir, purge } }: ServerConfig,
+  count: number,
+): number {
+  const { keepSnapshots: keep, keepMs } = purge!;
+  // Only the logs tell which snapshots a time keeps, and reading them may take long.
+  if (keepMs === undefined || count - keep <= surplusSnapshotsMax) return count - keep;
+  const [snapshots, logs] = [dataDir, dataLogDir].map((directory) => join(directory, "version-2"));
+  const nowMs = Date.now();
+  const rules = { keep, sinceMs: nowMs - keepMs, nowMs };
+  const paths = ignoreDiskError(() => runNow(nodeDisk, findPurgeableFiles({ snapshots, logs }, rules))) ?? [];
+  return paths.filter((path) => parseZxidFromName(basename(path), "snapshot") !== null).length;
 }
 
 /** @returns Number and size of the files of one kind in a data directory. */

@@ -40,6 +40,9 @@ const members = (...hosts: string[]) => [
 test("many snapshots and too little space are reported", () => {
   const many = Object.fromEntries(Array.from({ length: 11 }, (_, index) => [`snapshot.${index}`, 1000]));
   expect(examine([], many).seen).toContain("11 snapshots and 0 logs take 11 KB → zoon purge");
+  for (const line of ["autopurge.snapRetainCount=10", "autopurge.snapRetainDays=7"]) {
+    expect(examine([line], many).seen).not.toContain("zoon purge");
+  }
   expect(examine(["preAllocSize=2000000000"]).seen).toContain("left, and the next snapshot and log need");
 });
 
