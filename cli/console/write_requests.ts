@@ -4,10 +4,17 @@
  */
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { type Acl, Perms, type ZooKeeper } from "../../mod.ts";
+import { type Acl, ErrorCode, NoNodeError, Perms, type ZooKeeper } from "../../mod.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
-import { parseAclEntry } from "../lib/kit/text/acl_text.ts";
-import { describeWrongId, findViolatedIdSyntax, isAuthEntry, refuseLockout } from "../lib/subtrees/acls.ts";
+import { computeAclKey, isOpenAcl, parseAclEntry } from "../lib/kit/text/acl_text.ts";
+import {
+  describeWrongId,
+  findViolatedIdSyntax,
+  isAuthEntry,
+  refuseLockout,
+  showAcl,
+} from "../lib/subtrees/acls.ts";
+import { findParent, inheritAcl, readParentAcl } from "../lib/subtrees/inherited_acl.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
 import { hex } from "../lib/kit/text/hex.ts";
@@ -103,8 +110,7 @@ async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
   if ("czxid" in change) await checkVersion(client, change);
   switch (change.op) {
     case "create":
-      await checkNewPath(client, change.path);
-      return { znodes: 1, apply: () => createWithoutStat(client, change.path, bytes) };
+      return await runCreateDry(client, change.path, bytes);
     case "set":
       return { znodes: 1, apply: () => client.setData(change.path, bytes, change.version) };
     case "setAcl": {
@@ -121,6 +127,18 @@ async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
     case "undelete":
       return await runUndeleteDry(context, change);
   }
+}
+
+async function runCreateDry(client: ZooKeeper, path: string, data: Uint8Array): Promise<DryRun> {
+  await checkNewPath(client, path);
+  const parent = findParent(client, path);
+  const parentAcl = await readParentAcl(client, parent);
+  if (parentAcl === null) throw new NoNodeError(ErrorCode.noNode, { op: "create", path });
+  const acl = inheritAcl(parent, parentAcl, path, "name an ACL in the shell: create PATH DATA ACL");
+  const apply = () => createWithoutStat(client, path, data, { acl });
+  if (isOpenAcl(acl)) return { znodes: 1, apply };
+  const warnings = [`The new znode gets its parent's ACL: ${showAcl(acl, false)}`];
+  return { znodes: 1, warnings, seen: hashAll([computeAclKey(acl)]), apply };
 }
 
 async function checkVersion(

@@ -148,9 +148,12 @@ function collectVariable(text: string, earlier?: ReadonlyMap<string, string>): R
     throw new InvalidArgumentError("Expected NAME=VALUE or NAME. A name consists of letters, digits and _.");
   }
   const value = given ?? process.env[name];
-  if (typeof value !== "string") {
+  // CI systems pass a missing secret as an empty variable.
+  if (typeof value !== "string" || (given === undefined && value === "")) {
     throw new InvalidArgumentError(
-      `The environment variable ${name} is not set: export it, or write --var ${name}=VALUE.`,
+      value === ""
+        ? `The environment variable ${name} is empty: give it a value. For an empty value, write --var ${name}=`
+        : `The environment variable ${name} is not set: export it, or write --var ${name}=VALUE.`,
     );
   }
   if (given === undefined) refuseReplacedBytes(`the variable ${name}`, value, "environ");

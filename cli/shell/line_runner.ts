@@ -16,6 +16,8 @@ export interface Outcome {
   readonly failure?: Failure;
   /** True if the line was not sent, because no server answered. */
   readonly foundNoServer?: boolean;
+  /** True if the line has a quote that is not closed. The next lines may be data, so they must not run. */
+  readonly hasOpenQuote?: boolean;
 }
 
 /**

@@ -5,11 +5,14 @@ import {
   findTextWarning,
   findTimeWarning,
 } from "../lib/kit/command_line/value_warnings.ts";
+import { parseAcl } from "../lib/kit/text/acl_text.ts";
+import { invalidAclError } from "./commands/acl_operand.ts";
 import { decodeBase64 } from "./operands.ts";
-import { findPathWarnings, notAPattern, refuseEmptyVariable, resolvePath } from "./place.ts";
-import { adviseOnDollar, asText, findWordMistake, type WordRole } from "./script/word_mistakes.ts";
+import { findPathWarnings, refuseEmptyVariable, resolvePath } from "./place.ts";
+import { quoteWord } from "./quoting.ts";
+import { findWordMistake, isJson, listMeanings, type WordRole } from "./script/word_mistakes.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
-import { quoteWord, Word } from "./words.ts";
+import { Word } from "./words.ts";
 
 /** Flags that every command takes. */
 export const commonFlags = {
@@ -20,6 +23,11 @@ export const commonFlags = {
 /** Flags of the shell itself, which people also put after the command. */
 const shellFlags =
   /^--(?:auth|auth-file|jaas|tls|ca|cert|key|timeout|read-only|keep-going|pipeline|server|strict|var)(?:=|$)/;
+
+/** A refusal does not spell out a longer word. */
+const offerCharsMax = 10_000;
+
+const dashAdvice = "; data that begins with - comes after --";
 
 /** The context in which the words of a call are parsed. */
 export interface CallContext {
@@ -35,6 +43,8 @@ export interface CallContext {
   readonly hasVariable?: boolean;
   /** True at the prompt, where a Tab after a path was meant to complete it. */
   readonly isPrompt?: boolean;
+  /** True if no error may repeat a word that may be data, since the output may go to a log. */
+  readonly hidesData?: boolean;
   /** The variables that are set. */
   readonly names?: Iterable<string>;
 }
@@ -68,7 +78,7 @@ export function parseCall(
   const { given, operands, words, warnings: valueWarnings } = separateFlagsAndOperands(
     command,
     all,
-    context.isLine === true,
+    context,
   );
   for (const { source } of words) if (source.problem !== null) throw wrongUsage(source.problem);
   const json = context.json === true || given.has("json");
@@ -82,9 +92,10 @@ export function parseCall(
       valueWarnings: [],
     };
   }
-  const flags = parseFlagValues(command, given);
-  const placed = placeOperands(command, words, operands, flags, context.place ?? null);
+  const flags = parseFlagValues(command, given, hidesData(command, words, context));
+  const placed = placeOperands(command, words, operands, flags, context);
   if (context.isPrompt === true) refuseTabAfterPath(command, words, placed);
+  refuseSplitData(command, words, placed, flags, context);
   if (context.isLine === true) refuseMisreadWords(command, words, placed, given, context);
   const checked = placed.map((word, at) => checkOperand(operandAt(command, at)!, word, flags, context));
   const dataWord = checked[command.operands.findIndex(({ kind }) => kind === "data")];
@@ -121,13 +132,22 @@ export function listAbsoluteWords(
   place: string | null,
 ): string[] {
   const { call } = parseCall(command, words, { place });
-  const { operands } = separateFlagsAndOperands(command, words, false);
+  const { operands } = separateFlagsAndOperands(command, words, {});
   const texts = words.map((word) => {
     const at = operands.indexOf(word);
     return at >= 0 && operandAt(command, at)?.kind === "path" ? call.text(at) : word.text;
   });
   const isHereOmitted = command.operands[operands.length]?.here === true && place !== null;
   return isHereOmitted ? [...texts, place] : texts;
+}
+
+/** True if the last word belongs to a comment. */
+export function endsInComment(command: ShellCommand, words: readonly Word[]): boolean {
+  try {
+    return separateFlagsAndOperands(command, words, { isLine: true }).words.length < words.length;
+  } catch {
+    return words.some(({ bare }) => bare === "#");
+  }
 }
 
 /** @returns Every name of the command's flags, as typed: `-s`, `--stat`. */
@@ -206,7 +226,7 @@ class Arguments implements Call {
 }
 
 /** Sorts words into flags and operands, up to a comment. Warns of words that may be in the wrong group. */
-function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[], isLine: boolean) {
+function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[], context: CallContext) {
   const given = new Map<string, Word | null>();
   const operands: Word[] = [];
   const warnings: string[] = [];
@@ -214,21 +234,26 @@ function separateFlagsAndOperands(command: ShellCommand, words: readonly Word[],
   let at = 0;
   for (; at < words.length; at++) {
     const word = words[at];
-    const hasHash = isLine && word.bare.startsWith("#");
+    const hasHash = context.isLine === true && word.bare.startsWith("#");
     if (hasHash && isComment(word, nextOperand(command, operands.length, given.has("file")))) break;
     if (onlyOperands || !looksLikeFlag(command, word)) {
       operands.push(word);
     } else if (word.text === "--") {
       onlyOperands = true;
     } else {
-      for (const { name, spec, valueAt } of readFlagWord(command, word)) {
+      // A word after the path may be data that begins with a dash.
+      const isHidden = operands.length > 0 && hidesData(command, words, context);
+      for (const { name, spec, valueAt } of readFlagWord(command, word, isHidden)) {
         const value = spec.value === undefined ? null : valueAt === null ? words[++at] : word.from(valueAt);
         if (value === undefined) throw usageError(command, `${word.text} needs a value: <${spec.value}>`);
         const warning = value && findFlagWarning(command, name, value);
         if (warning) warnings.push(warning);
         const earlier = given.get(name) ?? null;
         if (earlier !== null && spec.repeats !== true) {
-          throw usageError(command, `${word.text} is given twice`);
+          throw usageError(
+            command,
+            `${isHidden && valueAt !== null ? `--${name}` : word.text} is given twice`,
+          );
         }
         given.set(name, earlier === null ? value : new Word(`${earlier.text},${value?.text}`));
       }
@@ -312,14 +337,15 @@ interface FlagUse {
   readonly valueAt: number | null;
 }
 
-function readFlagWord(command: ShellCommand, { text }: Word): FlagUse[] {
+function readFlagWord(command: ShellCommand, { text }: Word, isHidden = false): FlagUse[] {
   const flags = getAcceptedFlags(command);
   const equals = text.indexOf("=");
   const typed = equals < 0 ? text : text.slice(0, equals);
   // `ls -?` prints help in Apache's shell.
   const name = text === "-?" ? "help" : findFlagName(flags, typed);
   if (name === null) {
-    return (text.startsWith("--") ? null : readCombinedFlags(flags, text)) ?? throwUnknownFlag(command, text);
+    return (text.startsWith("--") ? null : readCombinedFlags(flags, text)) ??
+      throwUnknownFlag(command, text, isHidden);
   }
   if (equals >= 0 && flags[name].value === undefined) throw usageError(command, `${typed} takes no value`);
   return [{ name, spec: flags[name], valueAt: equals < 0 ? null : equals + 1 }];
@@ -361,13 +387,23 @@ function defaultFlagValues(command: ShellCommand): Call["flags"] {
   return absent.get(command)!;
 }
 
-function parseFlagValues(command: ShellCommand, given: ReadonlyMap<string, Word | null>): Call["flags"] {
+function parseFlagValues(
+  command: ShellCommand,
+  given: ReadonlyMap<string, Word | null>,
+  isHidden: boolean,
+): Call["flags"] {
   if (given.size === 0) return defaultFlagValues(command);
   const values: Record<string, unknown> = { ...defaultFlagValues(command) };
   for (const [name, word] of given) {
     if (Object.hasOwn(commonFlags, name)) continue;
     const read = command.flags[name].read;
-    values[name] = word === null ? true : read === undefined || word.isPending ? word.text : read(word);
+    try {
+      values[name] = word === null ? true : read === undefined || word.isPending ? word.text : read(word);
+    } catch (error) {
+      // Data such as -very is read as a flag with its value.
+      const mayBeData = isHidden && word!.bare === "" && !word!.hasValue;
+      throw mayBeData ? usageError(command, `The value of --${name} is not valid${dashAdvice}`) : error;
+    }
   }
   return values;
 }
@@ -378,8 +414,9 @@ function placeOperands(
   words: readonly Word[],
   typed: readonly Word[],
   flags: Call["flags"],
-  place: string | null,
+  context: CallContext,
 ): Word[] {
+  const { place = null } = context;
   const operands = [...typed];
   const dataAt = command.operands.findIndex(({ kind }) => kind === "data");
   if (flags.file !== undefined && dataAt >= 0 && dataAt <= operands.length) {
@@ -394,19 +431,60 @@ function placeOperands(
     throw usageError(command, `${command.name} has too many words; put a password with spaces in quotes`);
   }
   const parts = guessDataWords(command, words, operands, flags);
-  const asVersion = excess === operands.at(-1) ? formatVersionHint(command, flags, excess) : "";
+  const isHidden = hidesData(command, words, context);
+  const asVersion = excess === operands.at(-1) ? formatVersionHint(command, flags, excess, isHidden) : "";
   // The excess word may be the rest of a password with a blank.
-  const shown = excess.isSecret || !words.some((word) => word.hasPassword) ? excess.quoted : "so many words";
+  const isShown = excess.isSecret || !(isHidden || words.some((word) => word.hasPassword));
+  const shown = isShown ? excess.quoted : "so many words";
   const makeError = (advice: string) =>
     usageError(command, `${command.name} does not take ${shown}${advice}${asVersion}`);
-  throw parts.length < 2 ? makeError("") : suggestQuoting(command.name, words, parts, makeError);
+  throw parts.length < 2 ? makeError("") : suggestQuoting(command.name, words, parts, context, makeError);
+}
+
+/** True if an error must not repeat the words of this call. */
+export function hidesData(command: ShellCommand, words: readonly Word[], context: CallContext): boolean {
+  return context.hidesData === true && (
+    command.literal === true || command.operands.some(({ kind }) => kind === "data") ||
+    words.some(({ bare }) => findFlag(command, bare.split("=")[0])?.value === "text")
+  );
+}
+
+/** `create /a two words` has the right number of operands, but its last word is no ACL. @throws {CliError} */
+function refuseSplitData(
+  { name, operands }: ShellCommand,
+  words: readonly Word[],
+  [path, data, acl]: readonly Word[],
+  flags: Call["flags"],
+  context: CallContext,
+): void {
+  if (acl === undefined || operands[2]?.name !== "acl" || flags.file !== undefined) return;
+  if (acl.isPending || acl.source.unset.size > 0) return;
+  if (parseAcl(acl.text).acl.length > 0 && !isJson(joinData([data, acl]))) return;
+  const isHidden = context.hidesData === true && !acl.isSecret;
+  if (acl.text.includes(":") && !isHidden && !isJson(joinData([data, acl]))) return;
+  const problem = `${isHidden ? "The word after the data" : acl.quoted} is read as an ACL`;
+  const form = acl.text.includes(":") ? ", but is not scheme:id:perms" : "";
+  const makeError = (advice: string) => invalidAclError(path.text, problem + form + advice);
+  throw suggestQuoting(name, words, [data, acl], context, makeError);
+}
+
+/** Joins words that lack their quotes. Quotes after the first word belong to the data, as in `{"a": "b"}`. */
+function joinData(parts: readonly Word[]): string {
+  const keepsQuotes = !parts[0].source.isQuoted;
+  return parts.map(({ text, source }) => keepsQuotes && source.isQuoted ? source.typed : text).join(" ");
 }
 
 /** @returns A hint to add to the error, if the last word may be a version. ZooKeeper 3.4 expects it there. */
-function formatVersionHint(command: ShellCommand, flags: Call["flags"], last: Word): string {
+function formatVersionHint(
+  command: ShellCommand,
+  flags: Call["flags"],
+  last: Word,
+  isHidden: boolean,
+): string {
   const mayBeNumber = last.isPending || /^(?:-1|\d+)$/.test(last.text);
   const hasVersion = flags.version !== undefined || command.operands.at(-1)?.name === "version";
   if (!("version" in flags) || hasVersion || flags.parents === true || !mayBeNumber) return "";
+  if (isHidden && !last.hasValue) return "\nIf the last word is the expected version, write -v before it";
   return `\nIf ${last.quoted} is the expected version, write -v ${last.hasValue ? "before it" : last.text}`;
 }
 
@@ -425,7 +503,8 @@ function guessDataWords(
   }
   const dataAt = command.operands.findIndex(({ kind }) => kind === "data");
   if (dataAt < 0 || flags.file !== undefined) return [];
-  const endsInAcl = dataAt < command.operands.length - 1 && /:.*:/.test(operands.at(-1)!.text);
+  const endsInAcl = dataAt < command.operands.length - 1 && /:.*:/.test(operands.at(-1)!.text) &&
+    !isJson(joinData(operands.slice(dataAt)));
   return operands.slice(dataAt, endsInAcl ? -1 : undefined);
 }
 
@@ -435,13 +514,14 @@ function guessDataWords(
  * @param makeError Gets advice to put them in quotes, as the end of a sentence. The advice has the corrected
  *   line, unless that could show a secret.
  */
-export function suggestQuoting(
+function suggestQuoting(
   name: string,
   words: readonly Word[],
   parts: readonly Word[],
+  context: CallContext,
   makeError: (advice: string) => CliError,
 ): CliError & QuotingAdvice {
-  const quoted = `${quoteWord(parts.map(({ text }) => text).join(" "), '"')}"`;
+  const quoted = quoteWord(joinData(parts), '"');
   const joined = new Set(parts);
   const line = words.flatMap((word) =>
     word === parts[0]
@@ -453,9 +533,14 @@ export function suggestQuoting(
       : quoteWord(word.text)
   );
   const isSecret = words.some((word) => word.isSecret);
-  const quotingAdvice = `put data with spaces in quotes${isSecret ? "" : `: ${name} ${line.join(" ")}`}`;
+  const how = context.hidesData ? pointToCheck(context) : `: ${name} ${line.join(" ")}`;
+  const quotingAdvice = `put data with spaces in quotes${isSecret ? "" : how}`;
   const error = makeError(`; ${quotingAdvice}${isSecret ? "" : formatCommentHint(parts[0])}`);
   return Object.assign(error, { quotingAdvice });
+}
+
+function pointToCheck({ isLine }: CallContext): string {
+  return isLine === true ? ". With --check, the shell shows what to write" : "";
 }
 
 /** Part of an error whose cause may be data without quotes. */
@@ -476,34 +561,43 @@ function refuseTabAfterPath(command: ShellCommand, words: readonly Word[], opera
   );
 }
 
-const secretMistake = "a word that may be a password has a variable that is not set, or a character that " +
-  "bash would act on. Set the variable with --var, or ";
-
 /** Refuses a line with a word that bash would read differently. @throws {CliError} */
 function refuseMisreadWords(
   command: ShellCommand,
   words: readonly Word[],
   operands: readonly Word[],
   given: ReadonlyMap<string, Word | null>,
-  { names = [] }: CallContext,
+  context: CallContext,
 ): void {
+  const { names = [] } = context;
   const roles = new Map(operands.map(({ source }, at) => [source, findRole(operandAt(command, at)!)]));
   const file = given.get("file");
   if (file) roles.set(file.source, "file");
-  // A pattern matches no znode, and these flags would report that as success.
   const acceptsMissing = given.has("if-exists") || given.has("gone") || given.get("children")?.text === "0";
   for (const word of words) {
     const { source } = word;
     const role = roles.get(source) ?? "other";
-    const mistake = acceptsMissing && role === "path" && (source.quoted + source.unquoted).includes("*")
-      ? `${notAPattern}; if this is intended, write \\x2a for it`
-      : findWordMistake(source, role, names);
+    const mistake = findWordMistake(
+      source,
+      acceptsMissing && role === "path" ? "match" : role,
+      names,
+    );
     if (mistake === undefined) continue;
-    const isSecret = command.secret === true || word.hasPassword;
-    const shown = isSecret
-      ? secretMistake + (mistake.includes("\\x24") ? adviseOnDollar(source) : asText)
-      : mistake;
-    throw Object.assign(wrongUsage(`This line was not run: ${shown}`), { quotingAdvice: asText });
+    const hasNoOffer = command.secret === true || word.hasPassword || source.typed.length > offerCharsMax;
+    if (hasNoOffer || (role === "other" && hidesData(command, words, context))) {
+      const quotingAdvice = `quote the whole word as in bash${hasNoOffer ? "" : pointToCheck(context)}`;
+      const message = `This line was not run: ${mistake.rule}\nIf it is data, ${quotingAdvice}`;
+      throw Object.assign(wrongUsage(message), { quotingAdvice });
+    }
+    // A word in quotes is no flag, so the value becomes a word of its own.
+    const isFlag = !operands.includes(word) &&
+      given.values().some((value) => value !== word && value?.source === source);
+    const valueAt = isFlag ? readFlagWord(command, word).at(-1)!.valueAt! : 0;
+    const flag = isFlag ? `${source.typed.slice(0, valueAt).replace(/=$/, "")} ` : "";
+    const meanings = listMeanings(source, mistake, names, valueAt);
+    const offers = meanings.map(([label, offer]) => `\n${label}, write: ${flag}${offer}`).join("");
+    const message = `This line was not run: ${mistake.detail ?? mistake.rule}${offers}`;
+    throw Object.assign(wrongUsage(message), { quotingAdvice: `write: ${flag}${meanings[0][1]}` });
   }
 }
 
@@ -564,16 +658,17 @@ function helpWithOperandsError({ name, operands }: ShellCommand, words: readonly
   );
 }
 
-function throwUnknownFlag(command: ShellCommand, text: string): never {
+function throwUnknownFlag(command: ShellCommand, text: string, isHidden: boolean): never {
   const findNear = text.startsWith("--") ? findMisspeltFlag : findClosestWord;
   const near = text.length > 2 ? findNear(text, listFlagNames(command)) : null;
   let advice = near === null ? "" : `; did you mean ${near}?`;
   if (shellFlags.test(text)) {
     advice = `; flags of the shell come first: zoon shell ${text.split("=")[0]} … ${command.name} …`;
   } else if (near === null && command.operands.some(({ kind }) => kind === "data")) {
-    advice = `; data that begins with - comes after --`;
+    advice = dashAdvice;
   }
-  throw usageError(command, `${command.name} has no flag ${command.secret ? "of this name" : text}${advice}`);
+  const isShown = !command.secret && (!isHidden || near !== null || shellFlags.test(text));
+  throw usageError(command, `${command.name} has no flag ${isShown ? text : "of this name"}${advice}`);
 }
 
 function usageError(command: ShellCommand, problem: string): CliError {

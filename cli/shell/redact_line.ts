@@ -2,7 +2,8 @@
 import { findCommand } from "./find_command.ts";
 import { findFlag } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";
-import { splitLine, variables, type Word } from "./words.ts";
+import { variables } from "./quoting.ts";
+import { splitLine, type Word } from "./words.ts";
 
 /** What to hide. Each level includes the ones before it. */
 type Level = "logins" | "passwords" | "data";
@@ -30,8 +31,10 @@ export function redactLine(commands: readonly ShellCommand[], line: string, leve
     // Data such as digest:sha256:… has no permissions at its end.
     const isData = takesData && word === second && !/:[cdrwa]+$/.test(word.text);
     if (command?.operands.at(-1)?.name === "acl" && word.hasPassword && !isData) return true;
-    const isVariable = word.source.unset.length > 0 && word.text.replace(variables, "") === "";
+    const isVariable = word.source.unset.size > 0 && word.text.replace(variables, "") === "";
     if (level !== "data" || isVariable) return false;
+    // A stray quote can join a path and the data after it.
+    if (!word.source.isQuoted && /["'].*[ \t]/.test(word.source.typed.slice(0, 1_000))) return true;
     const isDataFlag = findValueName(words[at - 1]) === "text" || word.text.startsWith("--data=");
     return isDataFlag || (takesData && word !== first && at > words.indexOf(first));
   };

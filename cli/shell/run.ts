@@ -1,3 +1,4 @@
+import { fstatSync } from "node:fs";
 import { ExitCode, wrongUsage } from "../lib/kit/errors.ts";
 import { describeFailure } from "../lib/kit/error_text.ts";
 import { isTerminal } from "../../src/io/process/is_terminal.ts";
@@ -13,7 +14,6 @@ import type { Line } from "./line_runner.ts";
 import { findMisplacedWords, notWaitsTimeout } from "./misplaced_words.ts";
 import type { Finding } from "./script/check_script.ts";
 import { Interpreter } from "./script/interpreter.ts";
-import { ParentsAhead } from "./script/parents_ahead.ts";
 import { runAll, runUntilFailure } from "./script/run_script.ts";
 import type { Statement } from "./script/statement.ts";
 import { findNamesWithFields } from "./script/variables.ts";
@@ -31,6 +31,9 @@ export async function runShell(options: ShellOptions, words: readonly string[]):
   const { files, checkOnly, isZkCli } = options;
   if (words.length === 0 && files.length === 0 && !checkOnly && isTerminal(0) && isTerminal(1)) {
     return await (await import("./prompt/interactive.ts")).runInteractive(options);
+  }
+  if (words.length === 0 && files.length === 0 && fstatSync(0).isDirectory()) {
+    throw wrongUsage("cannot read stdin: it is a directory, not a script");
   }
   if (isZkCli) return await (await import("./zkcli/run.ts")).runZkCli(options, words);
   if (words.length > 0) return await runOneCommand(options, words);
@@ -94,7 +97,7 @@ function runScripts(
 ): Promise<number> {
   return withShell(options, chooseScriptSource(options), ExitCode.failed, async (shell) => {
     shell.history.bytesMax = historyBytesMax;
-    if (options.isPipeline) shell.parentsAhead = new ParentsAhead();
+    shell.isPipeline = options.isPipeline;
     let script: Script;
     const onWarning = (message: string, line: number | null) => {
       const text = formatFinding(script.name, { line, message, isMistake: false });
@@ -156,6 +159,7 @@ async function passesCheck(options: ShellOptions, scripts: readonly Script<strin
     commandTable,
     variables,
     chooseScriptSource(options),
+    checkOnly,
   );
   const findings = scripts.flatMap(({ name }, at) => found[at].map((finding) => ({ name, ...finding })));
   const isRefused = ({ isMistake, passesStrict }: Finding) => isMistake || (isStrict && !passesStrict);

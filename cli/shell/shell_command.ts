@@ -1,18 +1,11 @@
-import type {
-  AddWatchMode,
-  Stat,
-  Transaction,
-  TransactionResult,
-  WatchListener,
-  ZooKeeper,
-} from "../../mod.ts";
+import type { AddWatchMode, Stat, TransactionResult, WatchListener, ZooKeeper } from "../../mod.ts";
 import type { Interruption } from "../lib/kit/process/interruption.ts";
 import type { Json } from "../lib/kit/text/json.ts";
 import type { Progress } from "../lib/kit/text/progress.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
 import type { LineHistory } from "./line_history.ts";
 import type { PendingWrites } from "../lib/subtrees/plans/pending_writes.ts";
-import type { ParentsAhead } from "./script/parents_ahead.ts";
+import type { Creation, ParentAcls } from "./parent_acls.ts";
 import type { Word } from "./words.ts";
 
 /** One flag. Its key in {@linkcode ShellCommand} is the long name: `stat` means `--stat`. */
@@ -115,6 +108,8 @@ export interface Answer {
    * and the exit code is 1.
    */
   readonly incomplete?: string;
+  /** Is printed on stderr, unless an earlier answer of this run had a note. */
+  readonly note?: string;
 }
 
 /** The command groups, in the order in which the help lists them. */
@@ -186,8 +181,9 @@ export interface Shell {
   printWatches: boolean;
   /** Mode of addWatch calls without `-m`. */
   addWatchMode: AddWatchMode;
-  /** Creates missing parents for pipelined lines; null without `--pipeline`. */
-  readonly parentsAhead: ParentsAhead | null;
+  /** True with `--pipeline`. */
+  readonly isPipeline: boolean;
+  readonly parentAcls: ParentAcls;
 
   /**
    * Makes {@link client} a connected one. The shell does so itself for a command that needs a session.
@@ -253,8 +249,8 @@ export type StepSpec<F extends FlagTable> =
     readonly without?: readonly (keyof F & string)[];
   }
   & ({
-    /** Adds one operation. */
-    add(call: Call<F>, multi: Transaction): void;
+    /** Adds one operation. @returns The note for its answer, if any. @throws {CliError} @throws {ZkError} */
+    add(call: Call<F>, multi: PendingWrites, shell: Shell): string | void;
     answer(call: Call<F>, result: TransactionResult, shell: Shell): Answer;
   } | {
     /**
@@ -323,6 +319,8 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    * @param isPipeline True with `--pipeline`, which accepts more requests and less advice in an error.
    */
   sendsAtOnce?(call: Call<F>, isPipeline: boolean): boolean;
+  /** For a command that may create a znode, and deletes none: that znode; null if this call has none. */
+  creates?(call: Call<F>): Creation | null;
   /** True if the command changes znodes. Only relevant for commands that define `sendsAtOnce`. */
   readonly writes?: boolean;
   /**

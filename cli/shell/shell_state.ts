@@ -17,9 +17,9 @@ import { interruptedTooLate, Interruption } from "../lib/kit/process/interruptio
 import { Progress } from "../lib/kit/text/progress.ts";
 import { LineHistory } from "./line_history.ts";
 import type { ShellOutput } from "./output.ts";
+import { ParentAcls } from "./parent_acls.ts";
 import { withFileData } from "./parse_call.ts";
 import { withRepeatedReads } from "./repeat_reads.ts";
-import type { ParentsAhead } from "./script/parents_ahead.ts";
 import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
 import {
@@ -70,7 +70,8 @@ export class ShellState implements Shell {
   formerPlace: string | null = null;
   printWatches = true;
   addWatchMode: AddWatchMode = "persistentRecursive";
-  parentsAhead: ParentsAhead | null = null;
+  isPipeline = false;
+  readonly parentAcls = new ParentAcls();
   /** True if `quit` was run. */
   quitting = false;
   /** True if a watch was set: its events may then come between any two results. */
@@ -115,10 +116,6 @@ export class ShellState implements Shell {
     return this.host.source === "prompt";
   }
 
-  get isPipeline(): boolean {
-    return this.parentsAhead !== null;
-  }
-
   /** True if a command has had a connection. */
   get hasConnected(): boolean {
     return this.#client !== null;
@@ -149,6 +146,7 @@ export class ShellState implements Shell {
       const loaded = await this.withInput(command, call);
       const isLocal = this.#client?.plain.state === "disconnected" && command.worksDisconnected?.(call);
       if (command.needsSession && !isLocal) await this.connect();
+      this.parentAcls.expire(true);
       return await this.send(command, loaded);
     });
   }
@@ -161,11 +159,22 @@ export class ShellState implements Shell {
     });
   }
 
+  /** True if a call has to read the ACL of a parent before it can be sent. The session must be ready. */
+  lacksParentAcl({ creates }: ShellCommand, call: Call): boolean {
+    const creation = creates?.(call) ?? null;
+    if (creation === null) return false;
+    this.#useClient(this.session.ready);
+    return !this.parentAcls.knows(this.client, creation);
+  }
+
   /** Starts a command at once, on the current connection. @throws {CliError} @throws {ZkError} */
   async send(command: ShellCommand, call: Call): Promise<Answer | null> {
     this.#useClient(this.session.ready);
     if (command.writes === true) this.#writesSent++;
-    if (command.writes === true && call.flags.parents !== true) this.parentsAhead?.forget();
+    if (command.creates === undefined) {
+      if (command.sendsAtOnce?.(call, true) !== true) this.parentAcls.forget();
+      else if (command.writes === true) this.parentAcls.forget(call.text(0));
+    }
     const writesSent = this.#writesSent;
     try {
       if (command.writes === true && needsRaisedMaxBuffer(call.data?.length)) {
@@ -228,19 +237,25 @@ export class ShellState implements Shell {
   }
 
   protected async withFile(call: Call, file: string, commandName: string): Promise<Call> {
-    const loaded = withFileData(call, await this.readInput(file));
+    const bytes = await this.readInput(file);
+    const loaded = withFileData(call, bytes);
+    // `echo "$UNSET"` writes a line feed.
+    const isLineEnd = !this.isZkCli && bytes.length <= 2 && /^\r?\n$/.test(Buffer.from(bytes).toString());
     // A command that fails leaves its pipe empty. An empty file is meant, and so is /dev/null by its name.
-    if (loaded.data!.length > 0 || file === "/dev/null") return loaded;
+    if ((loaded.data!.length > 0 && !isLineEnd) || file === "/dev/null") return loaded;
     if ((isStdinName(file) ? fstatSync(0) : statSync(file)).isFile()) return loaded;
     const [source, path] = [file === "-" ? "Standard input" : file, call.text(0)];
     const advice = "check the command that supplies the data";
+    const [state, used] = loaded.data!.length > 0
+      ? ["had only a line feed", "that"]
+      : ["was empty", "empty data"];
     if (commandName === "set" && !this.isZkCli && await this.#mayHaveData(path)) {
       throw failure(
-        `${source} was empty, so ${path} keeps its data: ${advice}. To empty the znode, write "" as the data`,
+        `${source} ${state}, so ${path} keeps its data: ${advice}. To empty the znode, write "" as the data`,
         { path },
       );
     }
-    this.warn(`${source} was empty, so empty data is used for ${path}. If that is not intended, ${advice}`);
+    this.warn(`${source} ${state}, so ${used} is used for ${path}. If that is not intended, ${advice}`);
     return loaded;
   }
 
@@ -375,6 +390,7 @@ export class ShellState implements Shell {
 
   #useClient(plain: ZooKeeper | null): void {
     if (plain === null || plain === this.#client?.plain) return;
+    this.parentAcls.forget();
     // Apache's shell never retries a request.
     const used = this.isZkCli ? plain : withRepeatedReads(plain, () => this.#writesSent);
     this.#client = { plain, used };

@@ -1,17 +1,21 @@
 /**
- * Splits a line into words. As in zkCli, a quote is special only at the start of a word, so `set /a {"x":1}`
- * needs no escapes. Beyond zkCli:
+ * Splits a line into words, at the blanks at which bash would split it. `quoting.ts` reads each word.
  *
- * - bare word: `\` before a blank, or before a quote at the start of the word, makes that literal, and `\xNN`
- *   is a byte. Other backslashes stay, and `\\` escapes nothing after it. So JSON arrives as typed.
- * - `"…"`: `\" \\ \n \t \r \0 \xNN \uNNNN`; an unknown escape keeps its backslash.
- * - `'…'`: everything is literal.
- * - `$name`, `${name}` and `${name.field}` stand for a value, except in `'…'`, and `\$name` is the text
- *   `$name`. If the name was never set, all of these are plain text, which `word_mistakes.ts` mostly refuses.
- *   A value is added to its word as it is: it is never split or read again.
- *
- * @see Apache's ZooKeeperMain.MyCommandOptions.parseCommand, for the quotes
+ * `$name`, `${name}` and `${name.field}` stand for a value, except in single quotes. If the name was never
+ * set, they are plain text, which `word_mistakes.ts` mostly refuses. A value is added to its word as it is:
+ * it is never split or read again.
  */
+import {
+  findQuote,
+  isBlank,
+  type Piece,
+  type Quote,
+  readAsTyped,
+  readSegment,
+  type Segment,
+  splitSegments,
+  variables,
+} from "./quoting.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -44,25 +48,29 @@ export interface Use {
 export interface Source {
   /** The word's offset in the line, including the quote. */
   readonly start: number;
-  /** The text between the double quotes at the start of the word. */
-  readonly quoted: string;
-  /** True if the word begins with a quote of either kind. */
+  /** The word as it is in the line. */
+  readonly typed: string;
+  /** True if the word begins with a quote. */
   readonly isQuoted?: boolean;
-  /** The unquoted part of the word. */
+  /**
+   * The word as typed. If it begins with a quote, only what follows the first closing quote, with `"` in
+   * place of each further quoted character.
+   */
   readonly unquoted: string;
   /** Set if a Tab directly follows the word. */
   readonly hasTabAfter?: true;
   readonly uses: readonly Use[];
   /** Names of unset variables, which are kept as literal text. */
-  readonly unset: readonly string[];
+  readonly unset: ReadonlySet<string>;
   /** The error if a variable in the word has no value; otherwise null. */
   readonly problem: string | null;
 }
 
 const none: readonly never[] = [];
+const noNames: ReadonlySet<string> = new Set();
 
 /** The source of a word that is not part of a line, such as a command-line argument. */
-const untyped: Source = { start: 0, quoted: "", unquoted: "", uses: none, unset: none, problem: null };
+const untyped: Source = { start: 0, typed: "", unquoted: "", uses: none, unset: noNames, problem: null };
 
 /** @returns Undefined if the name was never set. */
 export type Lookup = (name: string, field: string | undefined) => Replacement | undefined;
@@ -97,7 +105,7 @@ export class Word {
   /** True if the word looks like an ACL with a password. The name of a variable is no password. */
   get hasPassword(): boolean {
     return aclWithPassword.test(
-      this.source.unset.length === 0 ? this.text : this.text.replace(variables, ""),
+      this.source.unset.size === 0 ? this.text : this.text.replace(variables, ""),
     );
   }
 
@@ -143,23 +151,23 @@ export class Word {
 export interface SplitLine {
   readonly words: readonly Word[];
   /** The quote that is not closed; null if there is none. */
-  readonly openQuote: '"' | "'" | null;
+  readonly openQuote: Quote | null;
   /** True if no blank follows the last word. */
   readonly inWord: boolean;
 }
 
-/** Splits a line. Never fails: an open quote extends to the end and is reported. */
+/** Splits a line. Never fails: a quote that is not closed is reported. */
 export function splitLine(line: string, lookup: Lookup = () => undefined): SplitLine {
-  return /["'\\$\t]/.test(line) ? new Splitter(line, lookup).split() : splitAtSpaces(line);
+  return /["'\\$\t]/.test(line) ? splitWithQuotes(line, lookup) : splitAtSpaces(line);
 }
 
-/** Fast path of {@link Splitter} for a line without quotes, escapes, variables or tabs. */
+/** Fast path of {@link splitWithQuotes} for a line without quotes, escapes, variables or tabs. */
 function splitAtSpaces(line: string): SplitLine {
   const words: Word[] = [];
   let start = 0;
   for (const text of line.split(" ")) {
     if (text !== "") {
-      const source = { start, quoted: "", unquoted: text, uses: none, unset: none, problem: null };
+      const source = { start, typed: text, unquoted: text, uses: none, unset: noNames, problem: null };
       words.push(new Word(text, { source }));
     }
     start += text.length + 1;
@@ -167,168 +175,48 @@ function splitAtSpaces(line: string): SplitLine {
   return { words, openQuote: null, inWord: line !== "" && !line.endsWith(" ") };
 }
 
-/** The characters that could get a word refused, or make it a flag, a comment or an assignment. */
-const needsEscape = /\\(?![a-wyzA-Z0-9])|[$`;&|<>"'{*\r\n]|^[-#~=]/g;
-
-/**
- * @returns How to type a word so that {@linkcode splitLine} gives it back, and no rule refuses it.
- * @param quote A quote that is already open. Single quotes cannot hold a `'`, and become double quotes then.
- */
-export function quoteWord(text: string, quote: SplitLine["openQuote"] = null): string {
-  if (quote === "'" && !text.includes("'")) return `'${text}`;
-  const escape = (char: string) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`;
-  if (quote !== null) return `"${text.replace(/["\\]/g, "\\$&").replace(/[$`*\r\n]/g, escape)}`;
-  return text.replace(needsEscape, escape).replace(/[ \t]/g, "\\$&");
+function splitWithQuotes(line: string, lookup: Lookup): SplitLine {
+  const words: Word[] = [];
+  let openQuote: Quote | null = null;
+  let end = -1;
+  for (let start = 0; start < line.length; start = Math.max(start + 1, end)) {
+    if (isBlank(line[start])) continue;
+    const found: ReturnType<typeof splitSegments> | null = openQuote === null
+      ? splitSegments(line, start)
+      : null;
+    openQuote ??= found!.openQuote;
+    const isQuoted = found !== null && findQuote(line, start) !== null;
+    // The apostrophe of O'Brien does not take the rest of the line, so that a message can offer that word.
+    end = isQuoted || openQuote === null ? found!.end : findBlank(line, start);
+    const typed = line.slice(start, end);
+    // `${v@Q}` of bash writes an apostrophe as \'.
+    const pieces = isQuoted
+      ? found.segments.flatMap(readSegment)
+      : typed === "\\'"
+      ? ["'"]
+      : readAsTyped(typed);
+    const unquoted = isQuoted ? found.segments.slice(1).map(maskQuoted).join("") : typed;
+    const content = new Content(isQuoted);
+    for (const piece of pieces) content.add(piece, lookup);
+    const hasTabAfter = line[end] === "\t" || undefined;
+    words.push(content.word({ start, typed, isQuoted, unquoted, hasTabAfter }));
+  }
+  return { words, openQuote, inWord: end === line.length };
 }
 
-/** True if {@linkcode quoteWord} would write the `\xNN` at this offset of a word. */
-export function isEscapedByTab(typed: string, at: number): boolean {
-  const char = String.fromCharCode(parseInt(typed.slice(at + 2, at + 4), 16));
-  return quoteWord((at > 0 ? "a" : "") + char + typed.charAt(at + 4)).includes(typed.slice(at, at + 4));
+/** @returns The offset of the next blank that has no backslash before it, or the length of the line. */
+function findBlank(line: string, at: number): number {
+  while (at < line.length && !isBlank(line[at])) at += line[at] === "\\" ? 2 : 1;
+  return Math.min(at, line.length);
 }
 
-const blanks = /[ \t]*/y;
-const bareText = /[^ \t\\$]*/y;
-const quotedText = /[^"\\$]*/y;
-const byteEscape = /\\x([0-9a-fA-F]{2})/y;
-const unitEscape = /\\u([0-9a-fA-F]{4})/y;
-/**
- * Matches a variable. Capture groups: a preceding backslash, the variable as typed, the name in `$name`, the
- * name in `${name}`, and the field.
- */
-const variable = /(\\?)(\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:\.([^}$]*))?\}))/y;
-export const variables = new RegExp(variable.source, "g");
-
-const simpleEscapes: ReadonlyMap<string, string> = new Map([
-  ['"', '"'],
-  ["\\", "\\"],
-  ["n", "\n"],
-  ["t", "\t"],
-  ["r", "\r"],
-  ["0", "\0"],
-]);
-
-class Splitter {
-  readonly #line: string;
-  readonly #lookup: Lookup;
-  #at = 0;
-  #content = new Content(false);
-
-  constructor(line: string, lookup: Lookup) {
-    this.#line = line;
-    this.#lookup = lookup;
-  }
-
-  split(): SplitLine {
-    const line = this.#line;
-    const words: Word[] = [];
-    let openQuote: SplitLine["openQuote"] = null;
-    let inWord = false;
-    for (this.#consumeWhile(blanks); this.#at < line.length; this.#consumeWhile(blanks)) {
-      const start = this.#at;
-      const first = line[start];
-      const quote = first === '"' || first === "'" ? first : null;
-      this.#content = new Content(quote !== null);
-      if (quote !== null) this.#at++;
-      const isOpen = quote === "'" ? !this.#readSingleQuoted() : quote === '"' && !this.#readDoubleQuoted();
-      const quotesEnd = this.#at;
-      if (isOpen) openQuote = quote;
-      else this.#readBare(start);
-      const quoted = quote === '"' ? line.slice(start + 1, quotesEnd - 1) : "";
-      const unquoted = line.slice(quotesEnd, this.#at);
-      const hasTabAfter = line[this.#at] === "\t" || undefined;
-      words.push(this.#content.word({ start, quoted, isQuoted: quote !== null, unquoted, hasTabAfter }));
-      inWord = this.#at === line.length;
-    }
-    return { words, openQuote, inWord };
-  }
-
-  #readBare(wordStart: number): void {
-    for (;;) {
-      this.#content.add(this.#consumeWhile(bareText));
-      const char = this.#line[this.#at];
-      if (char === undefined || isBlank(char)) return;
-      const next = this.#line[this.#at + 1];
-      const isEscape = isBlank(next) || (this.#at === wordStart && (next === '"' || next === "'"));
-      if (char === "\\" && isEscape) this.#addEscaped(next);
-      else if (char === "\\" && next === "\\") this.#addEscaped("\\\\");
-      else this.#readSpecial();
-    }
-  }
-
-  /** @returns False if the quote is never closed. */
-  #readSingleQuoted(): boolean {
-    const end = this.#line.indexOf("'", this.#at);
-    this.#content.add(this.#line.slice(this.#at, end < 0 ? undefined : end));
-    this.#at = end < 0 ? this.#line.length : end + 1;
-    return end >= 0;
-  }
-
-  /** @returns False if the quote is never closed. */
-  #readDoubleQuoted(): boolean {
-    for (;;) {
-      this.#content.add(this.#consumeWhile(quotedText));
-      const char = this.#line[this.#at];
-      if (char === undefined) return false;
-      if (char === '"') {
-        this.#at++;
-        return true;
-      }
-      const simple = char === "\\" ? simpleEscapes.get(this.#line[this.#at + 1]) : undefined;
-      const unit = this.#consumeMatch(unitEscape);
-      if (unit !== null) this.#content.add(String.fromCharCode(parseInt(unit[1], 16)));
-      else if (simple !== undefined) this.#addEscaped(simple);
-      else this.#readSpecial();
-    }
-  }
-
-  /**
-   * Reads a byte escape or a variable at a `\` or `$`. If there is neither, reads the character literally.
-   */
-  #readSpecial(): void {
-    const byte = this.#consumeMatch(byteEscape);
-    if (byte !== null) return this.#content.addBytes(Uint8Array.of(parseInt(byte[1], 16)));
-    const match = this.#consumeMatch(variable);
-    if (match === null) return this.#content.add(this.#line[this.#at++]);
-    const [all, backslash, typed, bareName, nameInBraces, field] = match;
-    const name = bareName ?? nameInBraces;
-    const replacement = this.#lookup(name, field);
-    if (replacement === undefined) {
-      this.#content.unset.push(name);
-      // The variable is not set, so the rest of it is read as literal text.
-      const start = all.slice(0, backslash.length + 1);
-      this.#content.add(start);
-      this.#at = match.index + start.length;
-    } else if (backslash !== "") {
-      this.#content.add(typed);
-    } else {
-      this.#content.addValue(name, replacement);
-    }
-  }
-
-  #addEscaped(text: string): void {
-    this.#content.add(text);
-    this.#at += 2;
-  }
-
-  /** Consumes the characters that match a pattern, if any. */
-  #consumeWhile(pattern: RegExp): string {
-    const start = pattern.lastIndex = this.#at;
-    pattern.test(this.#line);
-    return this.#line.slice(start, this.#at = pattern.lastIndex);
-  }
-
-  #consumeMatch(pattern: RegExp): RegExpExecArray | null {
-    pattern.lastIndex = this.#at;
-    const match = pattern.exec(this.#line);
-    if (match !== null) this.#at = pattern.lastIndex;
-    return match;
-  }
+function maskQuoted({ quote, body }: Segment): string {
+  return quote === null ? body : '"'.repeat(quote.length + body.length + 1);
 }
 
 /** Collects the text, bytes and values of one word. */
 class Content {
-  readonly unset: string[] = [];
+  readonly #unset = new Set<string>();
   /** The parts of the word before `#text`. */
   readonly #parts: Uint8Array[] = [];
   #text = "";
@@ -341,20 +229,25 @@ class Content {
     this.#bare = isQuoted ? "" : null;
   }
 
-  add(text: string): void {
-    this.#text += text;
+  add(piece: Piece, lookup: Lookup): void {
+    if (typeof piece === "string") return void (this.#text += piece);
+    if (piece instanceof Uint8Array) return this.#addBytes(piece);
+    const value = lookup(piece.name, piece.field);
+    if (value !== undefined) return this.#addValue(piece.name, value);
+    this.#unset.add(piece.name);
+    this.#text += piece.typed;
   }
 
-  addBytes(bytes: Uint8Array): void {
+  #addBytes(bytes: Uint8Array): void {
     this.#bare ??= this.#text;
     this.#parts.push(encoder.encode(this.#text), bytes);
     this.#text = "";
   }
 
-  addValue(name: string, value: Replacement): void {
+  #addValue(name: string, value: Replacement): void {
     const data = ("data" in value ? value.data : null) ?? new Uint8Array();
     const isFirst = this.#text === "" && this.#parts.length === 0;
-    this.addBytes(data);
+    this.#addBytes(data);
     if ("problem" in value) this.#problem ??= value.problem;
     else this.#uses.push({ name, value, text: decoder.decode(data), isFirst });
   }
@@ -362,14 +255,10 @@ class Content {
   word(typed: Omit<Source, "uses" | "unset" | "problem">): Word {
     const bare = this.#bare ?? undefined;
     const uses = this.#uses;
-    const source = { ...typed, uses, unset: this.unset, problem: this.#problem };
+    const source = { ...typed, uses, unset: this.#unset, problem: this.#problem };
     if (this.#parts.length === 0) return new Word(this.#text, { bare, source });
     const bytes = new Uint8Array(Buffer.concat([...this.#parts, encoder.encode(this.#text)]));
     const isNull = bytes.length === 0 && uses.length === 1 && uses[0].value.data === null;
     return new Word(decoder.decode(bytes), { bare, source, data: isNull ? null : bytes });
   }
-}
-
-function isBlank(char: string | undefined): boolean {
-  return char === " " || char === "\t";
 }

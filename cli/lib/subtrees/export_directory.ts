@@ -106,9 +106,10 @@ export async function planDirectory(
       if (++count % filesPerTurn === 0) await pausePeriodically(count, options);
     }
     const plan = { directory, root, files, changes };
-    if (!options.deleteOthers) refuseUnknownFiles(plan, others, znodes);
+    const lost = findLostTopNames([...present.keys()], others, names);
+    if (!options.deleteOthers) refuseUnknownFiles(plan, others, znodes.length > 1 && lost.length === 0);
     else if (znodes.length === 1 && others.length > 0) throw refuseEmptySource(plan);
-    else if (![...present.keys()].some((path) => files.has(path))) refuseOtherDirectory(plan, others);
+    else if (lost.length > 0) throw refuseOtherDirectory(plan, lost);
     return plan;
   } catch (error) {
     throw explainFileError(error, directory, "Nothing was written");
@@ -248,14 +249,14 @@ function hasData(file: string, data: Uint8Array): boolean {
 function refuseUnknownFiles(
   { root }: DirectoryPlan,
   others: readonly FileChange[],
-  znodes: readonly ZnodeContent[],
+  mayDelete: boolean,
 ) {
   const paths = others.filter(({ relativePath, isDirectory }) =>
     isDirectory || !relativePath.endsWith(`/${dataFile}`)
   )
     .map(({ path }) => path);
   if (paths.length === 0) return;
-  const advice = znodes.length === 1
+  const advice = !mayDelete
     ? ""
     : ". --delete would delete everything not in the export, and --delete --dry-run lists each file";
   throw failure(
@@ -273,15 +274,33 @@ function refuseEmptySource({ root, directory }: DirectoryPlan): CliError {
 }
 
 /**
- * A directory that shares no name with the subtree is usually the wrong one. If it has only files, it may be
- * the earlier export of a queue.
+ * A directory that would lose most of its top-level names is usually the wrong one, such as `./$UNSET`. The
+ * numbered files of a queue do not count: an earlier export of a queue loses them all.
+ *
+ * @param names The relative paths of the znodes.
+ * @returns The names that such a directory would lose; none for any other directory.
  */
-function refuseOtherDirectory({ root, directory }: DirectoryPlan, others: readonly FileChange[]): void {
-  const paths = others.filter(({ isDirectory }) => isDirectory).map(({ path }) => path);
-  if (paths.length === 0) return;
-  throw wrongUsage(
-    `${showText(directory)} shares no name with ${showText(root)}, so --delete refuses to delete ` +
-      `${formatShortList(paths)}. Nothing was written; check the directory. ` +
+function findLostTopNames(
+  present: readonly string[],
+  others: readonly FileChange[],
+  names: ReadonlySet<string>,
+): string[] {
+  const isTop = (path: string) => path.lastIndexOf("/") === 0 && path !== `/${dataFile}`;
+  const findPrefix = (path: string) => /^(.*\D)\d+$/.exec(path)?.[1];
+  const queues = new Set(
+    names.values().filter(isTop).map(findPrefix).filter((prefix) => prefix !== undefined),
+  );
+  const deleted = others.filter(({ relativePath }) => isTop(relativePath));
+  const lost = deleted.filter(({ relativePath, isDirectory }) =>
+    isDirectory || !queues.has(findPrefix(relativePath) ?? "")
+  );
+  return lost.length > present.filter(isTop).length - deleted.length ? lost.map(({ path }) => path) : [];
+}
+
+function refuseOtherDirectory({ root, directory }: DirectoryPlan, lost: readonly string[]): CliError {
+  return wrongUsage(
+    `${showText(root)} lacks most top-level names of ${showText(directory)}, so --delete refuses to delete ` +
+      `${formatShortList(lost)}. Nothing was written; check the directory. ` +
       "If it is right, delete those first",
   );
 }

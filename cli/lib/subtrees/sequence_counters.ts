@@ -11,6 +11,7 @@ import { withoutStat } from "../../../src/client/internals.ts";
 import { childPath, parentPath } from "../../../src/protocol/path.ts";
 import { interrupted } from "../kit/errors.ts";
 import { showText } from "../kit/text/show.ts";
+import { formatShortList } from "./plans/plan_text.ts";
 import { forEachPipelined, type ZnodeContent } from "./subtree.ts";
 import { groupDigits } from "../kit/text/quantities.ts";
 
@@ -36,6 +37,8 @@ export interface Counter {
   /** The next sequence number before (`from`) and after (`to`) the counter is advanced. */
   readonly from: number;
   readonly to: number;
+  /** True if a child has its number from this counter. With a lower counter, new children sort before it. */
+  readonly isQueue: boolean;
 }
 
 /** The state of an existing parent znode, as read by the planner. */
@@ -85,15 +88,17 @@ export function findNumberedParents(znodes: readonly ZnodeContent[]): Set<string
 
 /**
  * @param found The parents of the source that exist.
- * @returns The counters that will be too low after the changes, and sentences about those out of reach.
+ * @returns The counters that will be too low after the changes. For those out of reach: sentences, and the
+ *   paths of the queues among them.
  */
 export function planCounters(
   sources: readonly { readonly path: string; readonly znode: ZnodeContent }[],
   changes: readonly { readonly action: string; readonly path: string }[],
   found: ReadonlyMap<string, FoundParent>,
-): { counters: Counter[]; warnings: string[] } {
+): { counters: Counter[]; lowQueues: string[]; warnings: string[] } {
   const numbered = sources.filter(({ znode }) => znode.sequence !== undefined);
   const byParent = Map.groupBy(numbered.length === 0 ? [] : changes, ({ path }) => parentPath(path));
+  const inUse = findNumberedParents(numbered.length === 0 ? [] : sources.map(({ znode }) => znode));
   const gaps = numbered.flatMap(({ path, znode }): Counter | [] => {
     const count = (wanted: string) =>
       byParent.get(path)?.filter(({ action }) => action === wanted).length ?? 0;
@@ -105,14 +110,12 @@ export function planCounters(
     // The server would delete an empty container that has had a child.
     if (znode.kind === "container" && (old?.children ?? 0) + created === count("delete")) return [];
     const [from, to] = [(old?.sequence ?? 0) + created, znode.sequence!];
-    return from < to ? { action: "advanceCounter", path, from, to } : [];
+    return from < to
+      ? { action: "advanceCounter", path, from, to, isQueue: inUse.has(znode.relativePath) }
+      : [];
   }).sort((one, other) => (one.to - one.from) - (other.to - other.from));
   // The counters that matter come first: those of znodes with a numbered child.
-  const inUse = findNumberedParents(sources.map(({ znode }) => znode));
-  const first = new Set(
-    numbered.filter(({ znode }) => inUse.has(znode.relativePath)).map(({ path }) => path),
-  );
-  const isFirst = ({ path, from, to }: Counter) => Number(first.has(path) && to - from <= stepsMax);
+  const isFirst = ({ isQueue, from, to }: Counter) => Number(isQueue && to - from <= stepsMax);
   let stepsLeft = stepsMax;
   const kept = new Set(
     gaps.toSorted((one, other) => isFirst(other) - isFirst(one)).filter(({ from, to }) =>
@@ -124,7 +127,8 @@ export function planCounters(
     .map((gap) =>
       describeLoss(gap, `a single command can advance counters by at most ${groupDigits(stepsMax)} in total`)
     );
-  return { counters, warnings: shortenLossList(losses) };
+  const lowQueues = gaps.filter((gap) => gap.isQueue && !kept.has(gap)).map(({ path }) => path);
+  return { counters, lowQueues, warnings: shortenLossList(losses) };
 }
 
 /**
@@ -137,6 +141,7 @@ export async function advanceCounters(
   counters: readonly Counter[],
   signal: AbortSignal,
   onAdvanced: (counter: Counter) => void,
+  onLowQueue?: (path: string) => void,
 ): Promise<string[]> {
   const losses: string[] = [];
   await forEachPipelined(counters, countersInFlight, signal, async (counter) => {
@@ -146,7 +151,9 @@ export async function advanceCounters(
       if (!(error instanceof ZkError) || error instanceof ConnectionLossError) throw error;
       const cause = error.cause instanceof ZkError ? error.cause : error;
       // Another client has deleted the znode meanwhile.
-      if (!(cause instanceof NoNodeError)) losses.push(describeLoss(counter, cause.reason));
+      if (cause instanceof NoNodeError) return;
+      losses.push(describeLoss(counter, cause.reason));
+      if (counter.isQueue) onLowQueue?.(counter.path);
     }
   });
   return shortenLossList(losses);
@@ -155,6 +162,13 @@ export async function advanceCounters(
 function describeLoss({ path, from, to }: Counter, reason: string): string {
   return `The sequence counter of ${showText(path)} is ${from}, not ${to} as in the original: ${reason}. ` +
     "create -s under this znode reuses old numbers, and fails if the name already exists";
+}
+
+/** @returns Why a command that has written all znodes fails; undefined if there are no such queues. */
+export function describeLowQueues(paths: readonly string[]): string | undefined {
+  if (paths.length === 0) return undefined;
+  return `All znodes were written, but new children of ${formatShortList(paths)} get lower numbers than ` +
+    "the present ones. If their order matters, let the consumers take those before the producers start";
 }
 
 function shortenLossList(losses: string[]): string[] {

@@ -115,7 +115,7 @@ function refuseLostCounter({ from, to }: TransferRequest, nodes: readonly ZnodeC
   throw failure(
     `The sequence counter of ${showPath(path)} is too high to be moved, ` +
       "so new children would get lower numbers than the present ones. " +
-      "Nothing was moved. Move it when it has no numbered child. If their order does not matter, use cp and then deleteall",
+      "Nothing was moved. Move it when it has no numbered child. If their order does not matter, use cp, which copies all but exits with 1, and then deleteall",
     { path },
   );
 }
@@ -151,10 +151,13 @@ function describeRemedy(transfer: Transfer): ApplyContext {
     };
 }
 
-/** A second `cp` or `mv` would refuse the target, which exists now. */
+/**
+ * A second `cp` or `mv` would refuse the target, which exists now. Without `--acls`, an import refuses open
+ * znodes below a protected one that exists.
+ */
 function describeCompletion({ op, from, to }: TransferRequest): string {
   const [source, target] = [from, to].map((path) => quoteForShell(path));
-  return `To complete the ${op}, run in zoon shell: "export ${source} FILE", then "import -f --if-different ${target} FILE"` +
+  return `To complete the ${op}, run in zoon shell: "export ${source} FILE", then "import -f --if-different --acls ${target} FILE"` +
     (op === "move" ? `, then "deleteall ${source}"` : "");
 }
 

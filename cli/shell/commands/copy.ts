@@ -1,6 +1,7 @@
 import type { ZooKeeper } from "../../../mod.ts";
 import { type Answer, type Call, defineCommand, type Shell } from "../shell_command.ts";
 import { stepsToJson } from "../../lib/subtrees/plans/plan_text.ts";
+import { describeLowQueues } from "../../lib/subtrees/sequence_counters.ts";
 import { readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts";
 import {
   applyTransfer,
@@ -61,13 +62,17 @@ async function runTransfer(
   const transfer = await planTransfer(client, { op, from, to }, await readWithProgress(client, from, shell));
   const { nodes: { length }, skipped } = transfer;
   const writes = op === "move" ? 2 * length : length;
-  const { steps } = await reportChanges(
+  const { steps, lowQueues } = await reportChanges(
     shell,
     (report) => applyTransfer(client, transfer, makeApplyOptions(report, writes, shell, interruption)),
   );
   for (const warning of transfer.warnings) shell.warn(warning);
   const counts: Record<string, number> = op === "move" ? { moved: length } : { copied: length, skipped };
-  return { text: null, json: () => ({ from, to, ...counts, ...stepsToJson(steps) }) };
+  return {
+    text: null,
+    json: () => ({ from, to, ...counts, ...stepsToJson(steps) }),
+    incomplete: describeLowQueues(lowQueues),
+  };
 }
 
 export function readWithProgress(client: ZooKeeper, path: string, shell: Shell): Promise<ZnodeCopy[]> {

@@ -8,12 +8,12 @@ import {
 import { withoutStat } from "../../../src/client/internals.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
-import { type CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
 import { parseDuration } from "../../lib/kit/command_line/flags.ts";
 import { createZnode } from "../create_znode.ts";
 import { dataFlags } from "../operands.ts";
-import { suggestQuoting } from "../parse_call.ts";
+import type { Inheritor } from "../parent_acls.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { statToJson } from "../stat_text.ts";
 import type { Word } from "../words.ts";
@@ -53,7 +53,8 @@ export const createCommand = defineCommand({
     { ...aclOperand, optional: true },
   ],
   details: 'If you omit the data, it is null, which is not the same as empty data (""). ' +
-    "The acl is a comma-separated list of scheme:id:perms; perms are letters from cdrwa.",
+    "The acl is a comma-separated list of scheme:id:perms; perms are letters from cdrwa. " +
+    "Without an acl the znode gets its parent's, and so do the parents that -p creates.",
   examples: [
     "create /a hello",
     "create -p /app/config -f config.json",
@@ -78,28 +79,39 @@ export const createCommand = defineCommand({
     if (sequential && call.flags["if-missing"]) {
       throw wrongUsage("--if-missing cannot be combined with -s, which always makes a new name");
     }
-    if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw explainInvalidAcl(call);
+    if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) {
+      throw invalidAclError(call.text(0), describeAclFaults(call.operands[2]));
+    }
   },
   findWarnings: (call) => findAclWarnings(call.operands[2]),
   sendsAtOnce: ({ flags }, isPipeline) => isPipeline || !flags.parents,
+  creates: (call) => ({ path: call.text(0), options: readCreateOptions(call) }),
   writes: true,
   async run(call, shell) {
     const path = call.text(0);
+    const { client, isPipeline, parentAcls } = shell;
     const options = readCreateOptions(call);
-    const { parents } = call.flags;
-    const creating = parents && shell.parentsAhead !== null
-      ? shell.parentsAhead.create(shell.client, path, call.data, options, call.withStat)
-      : createZnode(shell.client, path, call.data, { ...options, parents }, call.withStat);
-    const present = call.flags["if-missing"] ? shell.client.exists(path).catch(() => null) : null;
+    // The `exists` below must follow the create.
+    if (!shell.isZkCli && !parentAcls.knows(client, { path, options })) {
+      await parentAcls.load(client, [{ path, options }]);
+    }
+    const creating: Promise<Inheritor> = shell.isZkCli
+      ? createZnode(client, path, call.data, options, call.withStat)
+      : parentAcls.create(client, { path, options }, call.data, {
+        withStat: call.withStat,
+        isPipeline,
+      });
+    const present = call.flags["if-missing"] ? client.exists(path).catch(() => null) : null;
     try {
       const created = await creating;
-      return buildAnswer(call, created.path, created.stat, shell);
+      return { ...buildAnswer(call, created.path, created.stat, shell), note: created.note };
     } catch (error) {
       if (error instanceof UnimplementedError) throw explainUnimplemented(error, call);
-      if (!(error instanceof NodeExistsError || error instanceof NoAuthError)) throw error;
+      // The permission and the parent's ACL are checked before the server looks for the znode.
+      const isRefusal = error instanceof NoAuthError || error instanceof CliError;
+      if (present === null || !(isRefusal || error instanceof NodeExistsError)) throw error;
       const stat = await present;
-      // The server checks the permission before it looks for the znode.
-      if (present === null || (error instanceof NoAuthError && stat === null)) throw error;
+      if (isRefusal && stat === null) throw error;
       return {
         text: shell.screen === null ? null : `${path} already exists`,
         json: () => ({ path, created: false, stat: stat && statToJson(stat) }),
@@ -109,9 +121,14 @@ export const createCommand = defineCommand({
   },
   inTransaction: {
     without: ["parents", "if-missing"],
-    add(call, multi) {
-      const options = readCreateOptions(call);
+    add(call, multi, { client, parentAcls }) {
+      const named = readCreateOptions(call);
+      const { acl, note } = named.acl === undefined
+        ? parentAcls.inherit(client, call.text(0), (path) => multi.findAcl(path))
+        : { acl: named.acl, note: undefined };
+      const options = { ...named, acl };
       multi.create(call.text(0), call.data, call.withStat ? options : withoutStat(options));
+      return note;
     },
     answer: (call, result, shell) =>
       buildAnswer(call, result.path, "stat" in result ? result.stat : null, shell),
@@ -128,23 +145,15 @@ function buildAnswer({ flags }: CreateCall, path: string, stat: Stat | null, she
 }
 
 function readCreateOptions(call: CreateCall): CreateOptions {
-  const { sequential, ephemeral, container, ttl } = call.flags;
+  const { sequential, ephemeral, container, ttl, parents } = call.flags;
   const mode = ephemeral ? "ephemeral" : container ? "container" : "persistent";
   return {
     mode,
     sequential,
     ttlMs: ttl,
+    parents,
     acl: call.operands.length > 2 ? parseAcl(call.text(2)).acl : undefined,
   };
-}
-
-/** The ACL has no valid entry. In most cases data with blanks was typed without quotes. */
-function explainInvalidAcl(call: CreateCall): CliError {
-  const acl = call.operands[2];
-  const refuse = (problem: string) => invalidAclError(call.text(0), problem);
-  if (acl.text.includes(":") || call.flags.file !== undefined) return refuse(describeAclFaults(acl));
-  const makeError = (advice: string) => refuse(`${acl.quoted} is read as an ACL${advice}`);
-  return suggestQuoting("create", call.operands, call.operands.slice(1), makeError);
 }
 
 function explainUnimplemented(error: UnimplementedError, call: CreateCall): Error {

@@ -44,7 +44,7 @@ export const deleteCommand = defineCommand({
   },
   inTransaction: {
     without: ["if-exists"],
-    add: (call, multi) => multi.delete(call.text(0), readExpectedVersion(call)),
+    add: (call, multi) => void multi.delete(call.text(0), readExpectedVersion(call)),
     answer: (call) => buildAnswer(call, true),
   },
 });

@@ -19,6 +19,7 @@ import {
   stepsToJson,
   summarizeSteps,
 } from "../../lib/subtrees/plans/plan_text.ts";
+import { describeLowQueues } from "../../lib/subtrees/sequence_counters.ts";
 import type { ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import { ifDifferentFlag, isStreamName } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
@@ -232,7 +233,7 @@ async function writePlan(
   interruption: Interruption,
 ): Promise<void> {
   let plan = await makePlan(call, source, shell);
-  warnIfNotAtomic(plan, shell);
+  warnIfNotAtomic(call, plan, shell);
   for (;;) {
     const earlier = [...report.steps];
     const writes = earlier.length + plan.changes.filter(isWrite).length;
@@ -270,25 +271,41 @@ async function planRemainingChanges(
   return rest?.changes.filter(isWrite).every((change) => allowed.has(identify(change))) ? rest : null;
 }
 
-function warnIfNotAtomic({ batches: { length: transactions }, refusal }: Plan, shell: Shell): void {
+function warnIfNotAtomic(call: ImportCall, plan: Plan, shell: Shell): void {
+  const { batches: { length: transactions }, refusal } = plan;
   if (transactions === 1 || refusal !== undefined) return;
   shell.warn(
     `This import is not atomic: it exceeds 1 MB and takes ${groupDigits(transactions)} transactions. ` +
-      "If it stops halfway, import -f completes it",
+      `If it stops halfway, ${adviseOnCompletion(call, plan).summary}`,
   );
 }
 
+/** Once a protected parent exists, an import needs `--acls` to create open znodes below it. */
+function adviseOnCompletion({ flags }: ImportCall, { exposed, changes }: Plan) {
+  const isRefused = !flags.acls && exposed?.values().some((kind) => kind === "noAcl");
+  // `--acls` would also replace the ACLs that this import keeps.
+  const keepsAcls = isRefused && changes.some(({ action }) => action === "keepAcl");
+  const acls = isRefused && !keepsAcls ? " --acls" : "";
+  const added = `${flags.force ? "" : " -f"}${acls}`;
+  const edit = keepsAcls ? ', once the open znodes have "acl": ["world:anyone:cdrwa"] in the JSON' : "";
+  return {
+    summary: `import -f${acls} completes it${edit}`,
+    remedy: `Run the import again${added && ` with${added}`} to complete it${edit}`,
+  };
+}
+
 function explainStoppedImport(
-  { flags: { force, plan }, operands: [{ text: path }] }: ImportCall,
+  call: ImportCall,
   error: ApplyError,
   earlier: readonly Step[],
   shell: Shell,
 ): Promise<CliError> | CliError {
+  const { flags: { force, plan }, operands: [{ text: path }] } = call;
   if (!force && error.refusal instanceof NodeExistsError && error.refusal.path === path) {
     return alreadyExistsError(path);
   }
   return explainApply(shell.client, error, {
-    remedy: `Run the import again${force ? "" : " with -f"} to complete it`,
+    remedy: adviseOnCompletion(call, error.plan).remedy,
     wasReviewed: plan !== undefined,
     earlier,
     path: error.refusal === null ? undefined : error.refusal.path ?? path,
@@ -303,8 +320,12 @@ async function applyAndReport(
   apply: (report: ApplyReport) => Promise<void>,
 ): Promise<Answer> {
   const hasText = shell.screen !== null && !call.json;
-  const { steps } = await reportChanges(shell, apply, !hasText);
-  return { text: hasText ? summarizeSteps(steps, "done") : null, json: () => describeSteps(call, steps) };
+  const { steps, lowQueues } = await reportChanges(shell, apply, !hasText);
+  return {
+    text: hasText ? summarizeSteps(steps, "done") : null,
+    json: () => describeSteps(call, steps),
+    incomplete: describeLowQueues(lowQueues),
+  };
 }
 
 function describeSteps(call: ImportCall, steps: readonly Step[]) {
@@ -329,7 +350,7 @@ async function showPlan(call: ImportCall, source: Source, shell: Shell): Promise
   printDryRunNotice(shell);
   const plan = await makePlan(call, source, shell, { isShown: true }).catch(fail);
   const refused = await findRefusal(plan, shell).catch(fail);
-  if (refused === undefined) warnIfNotAtomic(plan, shell);
+  if (refused === undefined) warnIfNotAtomic(call, plan, shell);
   const { exposesData, showDiff, showSteps } = await loadPlanText();
   const { formatPlanId, identifyPlan } = await loadPlanId();
   const id = identifyPlan(plan);

@@ -53,6 +53,7 @@ export function makeApplyOptions(
     ...interruption.deferInterrupt(),
     onLoss: (loss) => shell.warn(loss),
     onAdvanced: (counter) => report.add([counter]),
+    onLowQueue: (path) => report.lowQueues.push(path),
     onWritten(changes) {
       report.add(changes.filter(isWrite));
       progress.update(() => `${groupDigits(report.steps.length)} of ${groupDigits(writes)} changes written`);

@@ -56,7 +56,7 @@ export const checkCommand = defineCommand({
     });
     return checked(call);
   },
-  inTransaction: { add: (call, multi) => multi.check(call.text(0), versionOf(call)), answer: checked },
+  inTransaction: { add: (call, multi) => void multi.check(call.text(0), versionOf(call)), answer: checked },
 });
 
 export const expectCommand = defineCommand({

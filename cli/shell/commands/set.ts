@@ -1,10 +1,10 @@
-import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
+import { NodeExistsError, NoNodeError, type Stat } from "../../../mod.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { hasData } from "./has_data.ts";
 import { createZnode } from "../create_znode.ts";
 import { dataFlags, defineVersionFlag, ifDifferentFlag } from "../operands.ts";
-import type { ParentsAhead } from "../script/parents_ahead.ts";
-import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
+import type { Inheritor } from "../parent_acls.ts";
+import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { formatStat, statToJson } from "../stat_text.ts";
 
 const flags = {
@@ -42,8 +42,10 @@ export const setCommand = defineCommand({
   // A bad-version error reports the current version, which pipelined lines could have changed.
   sendsAtOnce: ({ flags }, isPipeline) =>
     !flags["if-different"] && (isPipeline || (!flags.parents && flags.version === undefined)),
+  creates: (call) => call.flags.parents ? { path: call.text(0), options: { parents: true } } : null,
   writes: true,
-  async run(call, { client, parentsAhead }) {
+  async run(call, shell) {
+    const { client, isPipeline } = shell;
     const path = call.text(0);
     const { parents, version } = call.flags;
     const same = call.flags["if-different"]
@@ -53,13 +55,12 @@ export const setCommand = defineCommand({
       return buildAnswer(call, same, false);
     }
     if (!parents) return buildAnswer(call, await client.setData(path, call.data, version));
-    const withStat = call.withStat || call.flags.stat;
-    if (parentsAhead === null) return buildAnswer(call, await setOrCreate(client, path, call.data, withStat));
-    return buildAnswer(call, await setOrCreatePipelined(client, path, call.data, withStat, parentsAhead));
+    const { stat, note } = await (isPipeline ? setOrCreatePipelined : setOrCreate)(call, shell);
+    return { ...buildAnswer(call, stat), note };
   },
   inTransaction: {
     without: ["parents", "if-different"],
-    add: (call, multi) => multi.setData(call.text(0), call.data, call.flags.version),
+    add: (call, multi) => void multi.setData(call.text(0), call.data, call.flags.version),
     answer: (call, result) => buildAnswer(call, (result as { readonly stat: Stat }).stat),
   },
 });
@@ -74,21 +75,25 @@ function buildAnswer(call: Call<typeof flags>, stat: Stat | null, changed = true
   };
 }
 
+type Written = Pick<Inheritor, "stat" | "note">;
+
+function createWithParents(call: Call<typeof flags>, shell: Shell): Promise<Written> {
+  const { client, isPipeline } = shell;
+  const [path, options, withStat] = [call.text(0), { parents: true }, call.withStat || call.flags.stat];
+  if (shell.isZkCli) return createZnode(client, path, call.data, options, withStat);
+  return shell.parentAcls.create(client, { path, options }, call.data, { withStat, isPipeline });
+}
+
 /** Replaces or creates a znode, even while other clients create and delete it. */
-async function setOrCreate(
-  client: ZooKeeper,
-  path: string,
-  data: Uint8Array | null,
-  withStat: boolean,
-): Promise<Stat | null> {
+async function setOrCreate(call: Call<typeof flags>, shell: Shell): Promise<Written> {
   for (;;) {
     try {
-      return await client.setData(path, data);
+      return { stat: await shell.client.setData(call.text(0), call.data) };
     } catch (error) {
       if (!(error instanceof NoNodeError)) throw error;
     }
     try {
-      return (await createZnode(client, path, data, { parents: true }, withStat)).stat;
+      return await createWithParents(call, shell);
     } catch (error) {
       if (!(error instanceof NodeExistsError)) throw error;
     }
@@ -96,19 +101,13 @@ async function setOrCreate(
 }
 
 /** Like {@link setOrCreate}, but pipelines the set and the create. The server refuses one of the two. */
-async function setOrCreatePipelined(
-  client: ZooKeeper,
-  path: string,
-  data: Uint8Array | null,
-  withStat: boolean,
-  parentsAhead: ParentsAhead,
-): Promise<Stat | null> {
+async function setOrCreatePipelined(call: Call<typeof flags>, shell: Shell): Promise<Written> {
   const [set, create] = await Promise.allSettled([
-    client.setData(path, data),
-    parentsAhead.create(client, path, data, {}, withStat),
+    shell.client.setData(call.text(0), call.data),
+    createWithParents(call, shell),
   ]);
-  if (set.status === "fulfilled") return set.value;
-  if (create.status === "fulfilled") return create.value.stat;
+  if (set.status === "fulfilled") return { stat: set.value };
+  if (create.status === "fulfilled") return create.value;
   // NodeExists means that another client created the znode between the set and the create. Do not retry: that
   // could overwrite what a later line wrote.
   throw set.reason instanceof NoNodeError ? create.reason : set.reason;

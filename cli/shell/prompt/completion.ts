@@ -1,7 +1,8 @@
 import { findExpectedWord } from "../expected_word.ts";
 import type { ShellCommand } from "../shell_command.ts";
 import { resolvePath } from "../place.ts";
-import { quoteWord, splitLine, Word } from "../words.ts";
+import { quoteWord } from "../quoting.ts";
+import { splitLine, Word } from "../words.ts";
 
 /** Lists the names of a znode's children. The list is empty if the server is unreachable. */
 export type ListChildren = (path: string) => Promise<readonly string[]>;
@@ -10,6 +11,8 @@ export type ListChildren = (path: string) => Promise<readonly string[]>;
 export interface Completion {
   /** Completions that can take the place of `replaced`, sorted. */
   readonly hits: readonly string[];
+  /** What all hits begin with. */
+  readonly start: string;
   /** The end of the line that a completion replaces. */
   readonly replaced: string;
 }
@@ -33,10 +36,24 @@ export async function complete(
   const typed = current?.text ?? "";
   const earlier = current === null ? words : words.slice(0, -1);
   const before = earlier[1]?.bare === "=" ? earlier.slice(2) : earlier;
-  const offer = (candidates: readonly string[], format: (text: string) => string): Completion => ({
-    hits: [...new Set(candidates.filter((each) => each.startsWith(typed)))].sort().map(format),
-    replaced,
-  });
+  const offer = (candidates: readonly string[], format: (text: string) => string): Completion => {
+    const texts = [...new Set(candidates.filter((each) => each.startsWith(typed)))].sort();
+    const start = findCommonPrefix(texts);
+    const hits = texts.map(format);
+    return {
+      hits,
+      start: hits.length === 1 ? hits[0] : start === typed ? replaced : quoteStart(start),
+      replaced,
+    };
+  };
+  // The start of a flag must not get quotes.
+  const quoteStart = (start: string) =>
+    typed.startsWith("-") && !current?.source.isQuoted ? start : quote(start);
+  // A quote that the user has opened stays open.
+  const quote = (text: string) =>
+    openQuote !== null && current?.source.isQuoted
+      ? quoteWord(text, openQuote).slice(0, -1)
+      : quoteWord(text);
 
   const expected = findExpectedWord(
     commands,
@@ -50,10 +67,10 @@ export async function complete(
   // Also complete data that begins with a slash: it may be a path.
   if (isPath ? typed.startsWith("/") || place !== null : expected !== "file" && typed.startsWith("/")) {
     const list = async (parent: string) => await listChildren(resolvePath(new Word(parent || "."), place));
-    return offer(await completePath(typed, list).catch(() => []), (path) => quoteWord(path, openQuote));
+    return offer(await completePath(typed, list).catch(() => []), quote);
   }
   // Nothing has been typed yet, and every path begins with a slash.
-  return isPath && typed === "" ? { hits: ["/"], replaced } : { hits: [], replaced };
+  return isPath && typed === "" ? { hits: ["/"], start: "/", replaced } : { hits: [], start: "", replaced };
 }
 
 /** @returns The paths that begin with `typed`, or the children of `typed` if it is the only match. */
@@ -66,4 +83,10 @@ async function completePath(typed: string, listChildren: ListChildren): Promise<
   if (paths.length !== 1 || paths[0] !== typed) return paths;
   const below = await listChildren(typed);
   return below.length === 0 ? paths : below.map((name) => `${typed}/${name}`);
+}
+
+function findCommonPrefix(texts: readonly string[]): string {
+  let start = texts[0] ?? "";
+  for (const text of texts) while (!text.startsWith(start)) start = start.slice(0, -1);
+  return start;
 }

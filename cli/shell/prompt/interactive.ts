@@ -146,9 +146,12 @@ class Terminal implements ShellOutput {
 
   async #onLine(line: string): Promise<void> {
     if (redactLine(commandTable, line, "passwords") === line) this.#history.append(line);
-    const { exitCode } = await this.#runner.runLine({ number: this.#shell.history.length, text: line });
+    const { exitCode, hasOpenQuote } = await this.#runner.runLine({
+      number: this.#shell.history.length,
+      text: line,
+    });
     if (this.#endsInLine) this.print("\n");
-    if (exitCode !== 0 && this.#stopsAtFailure && await this.#reader.dropHeldKeys()) {
+    if (exitCode !== 0 && (this.#stopsAtFailure || hasOpenQuote) && await this.#reader.dropHeldKeys()) {
       this.warn("This line failed, so the input after it was dropped\n");
     }
     if (this.#shell.quitting) this.#onEnd();
@@ -229,7 +232,7 @@ class Terminal implements ShellOutput {
       return children ?? [];
     };
     const completion = await complete(line, commandTable, listChildren, this.#shell.place)
-      .catch(() => ({ hits: [], replaced: "" }));
+      .catch(() => ({ hits: [], start: "", replaced: "" }));
     return isAnswered ? completion : null;
   }
 

@@ -174,8 +174,7 @@ export class LineReader {
   }
 
   /** Inserts what all hits begin with. If that adds nothing, a second Tab lists the hits. */
-  #applyCompletion(line: string, { hits, replaced }: Completion, isRepeated: boolean): void {
-    const start = findCommonPrefix(hits);
+  #applyCompletion(line: string, { hits, start, replaced }: Completion, isRepeated: boolean): void {
     if (!replaced.startsWith(start)) {
       this.#editor.replace(line.length - replaced.length, line.length, start);
     } else if (hits.length > hitsShownMax && this.#askedAbout !== line) {
@@ -186,13 +185,6 @@ export class LineReader {
       this.#host.print(`${formatRows(hits, this.#display.columns)}\n`);
     }
   }
-}
-
-function findCommonPrefix(texts: readonly string[]): string {
-  let start = texts[0];
-  for (const text of texts) while (!text.startsWith(start)) start = start.slice(0, -1);
-  // Names can differ in the middle of an escape such as \x24.
-  return texts.length === 1 ? start : start.replace(/(\\\\)|\\(?:x\w?)?$/g, "$1");
 }
 
 /** Lists texts from left to right, in columns of one width. */

@@ -20,6 +20,7 @@ export interface Finding {
 /**
  * @param scripts The lines of scripts that run one after the other, and share their variables.
  * @param variables The values of `--var`.
+ * @param checkOnly False if the check is part of a run, whose errors repeat no data.
  * @returns The findings of each script, in the order of their lines.
  */
 export async function checkScripts(
@@ -27,6 +28,7 @@ export async function checkScripts(
   commands: readonly ShellCommand[],
   variables: ReadonlyMap<string, string>,
   source: "file" | "stdin" = "file",
+  checkOnly = true,
 ): Promise<Finding[][]> {
   const all: Finding[][] = [];
   const add = (message: string, line: number | null, isMistake = false) =>
@@ -34,6 +36,7 @@ export async function checkScripts(
   const shell = new DryRunShell(commands, source);
   const interpreter = new Interpreter(shell, {
     variables,
+    checkOnly,
     onWarning: (message, line, passesStrict) =>
       all.at(-1)!.push({ line, message, isMistake: false, passesStrict }),
   });
@@ -43,10 +46,11 @@ export async function checkScripts(
     let withoutCommit: number | undefined;
     for (const [index, text] of lines.entries()) {
       const number = index + 1;
-      const { line, failure } = await interpreter.runLine({ number, text });
+      const { line, failure, hasOpenQuote } = await interpreter.runLine({ number, text });
       for (const message of shell.warnings.splice(0)) add(message, number);
       // A failed commit refers to a line that has already been reported.
       if (failure !== undefined && line.number === number) add(failure.message, number, true);
+      if (hasOpenQuote) break;
       // The lines after a quit are checked, but never run.
       if (shell.quitting || number === lines.length) withoutCommit ??= interpreter.begin?.number ?? 0;
     }

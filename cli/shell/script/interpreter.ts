@@ -22,6 +22,8 @@ export interface InterpreterOptions {
   readonly isStrict?: boolean;
   /** True if the rest of a paste runs after a line has failed. */
   readonly keepGoing?: boolean;
+  /** True if errors may repeat data, as they do at the prompt. */
+  readonly checkOnly?: boolean;
   /** Receives a warning and its line number. By default the warning is printed unchanged. */
   readonly onWarning?: (message: string, line: number | null, passesStrict?: true) => void;
   /** Called before a line runs, unless the line is pipelined. */
@@ -34,7 +36,7 @@ export type Report = () => Outcome;
 /** Runs the language of `zoon shell`: commands, variables and transactions. */
 export class Interpreter implements LineRunner {
   readonly shell: ShellState;
-  /** True if a script has stopped for lack of a server. Later scripts do not run. */
+  /** True if a script has stopped for lack of a server, or at an open quote. Later scripts do not run. */
   hasGivenUp = false;
   readonly #variables: Variables;
   readonly #options: InterpreterOptions;
@@ -42,6 +44,7 @@ export class Interpreter implements LineRunner {
   readonly #onWarning: NonNullable<InterpreterOptions["onWarning"]>;
   #transaction: OpenTransaction | null = null;
   #hasToldOfOutput = false;
+  #hasPrintedNote = false;
 
   constructor(shell: ShellState, options: InterpreterOptions = {}) {
     this.shell = shell;
@@ -110,12 +113,7 @@ export class Interpreter implements LineRunner {
     if ("error" in statement || statement.help) return null;
     const { command, call } = statement;
     if (statement.warnings.length > 0 && this.#isStrict) return null;
-    if (this.isInTransaction || shell.hasWatched || shell.session.ready === null) return null;
-    if (shell.mayBeDisconnected) return null;
-    if (call.flags.file !== undefined || command.sendsAtOnce?.(call, shell.isPipeline) !== true) {
-      return null;
-    }
-    if (needsRaisedMaxBuffer(call.data?.length)) return null;
+    if (!this.#mayGoAhead(statement) || shell.lacksParentAcl(command, call)) return null;
     // The client warns as it sends, which is before this line's turn to print.
     for (const message of statement.warnings) printedWarnings.add(message);
     const warned = (report: Report) => () => {
@@ -126,6 +124,31 @@ export class Interpreter implements LineRunner {
       (answer) => warned(() => this.#deliverAnswer(statement, line, answer)),
       (error: unknown) => warned(() => this.#fail(statement, line, error)),
     );
+  }
+
+  /** True if only the unknown ACL of a parent keeps a line from being sent ahead. */
+  needsParentAcl(statement: Statement | Mistake): statement is Statement {
+    if ("error" in statement || statement.help || statement.command.creates === undefined) return false;
+    this.shell.parentAcls.expire(false);
+    return this.#mayGoAhead(statement) && this.shell.lacksParentAcl(statement.command, statement.call);
+  }
+
+  /** Reads that ACL, and in the same round trip the ACLs that the next lines will probably need. */
+  async loadParentAcls(statement: Statement, nextLines: readonly string[]): Promise<void> {
+    const { parentAcls, session: { ready } } = this.shell;
+    const next = nextLines.map((text) => readLine(text, this.#variables.lookup, this.#scope(true)));
+    const creations = [statement, ...next].flatMap((each) =>
+      each === null || "error" in each || each.help ? [] : each.command.creates?.(each.call) ?? []
+    );
+    // After a failure the line waits for the earlier ones, and then reads by itself.
+    if (ready !== null) await parentAcls.load(ready, creations).catch(() => {});
+  }
+
+  #mayGoAhead({ command, call }: Statement): boolean {
+    const { shell } = this;
+    if (this.isInTransaction || shell.hasWatched || shell.session.ready === null) return false;
+    if (shell.mayBeDisconnected || call.flags.file !== undefined) return false;
+    return command.sendsAtOnce?.(call, shell.isPipeline) === true && !needsRaisedMaxBuffer(call.data?.length);
   }
 
   /** A `quit` or a transaction ends with its script. The session and variables carry over to the next. */
@@ -169,6 +192,7 @@ export class Interpreter implements LineRunner {
       json: host.json,
       isLine,
       isPrompt,
+      hidesData: !isPrompt && this.#options.checkOnly !== true,
       isInTransaction: this.isInTransaction,
       names: this.#variables,
       namesWithFields: this.#options.namesWithFields,
@@ -227,9 +251,12 @@ export class Interpreter implements LineRunner {
     const { steps } = transaction;
     if (word === "rollback") return { text: null, json: () => ({ discarded: steps.length }) };
     const answers = await shell.commit(transaction.complete());
-    for (const [index, step] of steps.entries()) this.#deliverAnswer(step, step.line, answers[index]);
+    for (const [at, step] of steps.entries()) {
+      this.#deliverAnswer(step, step.line, { ...answers[at], incomplete: undefined });
+    }
+    const incomplete = answers.flatMap((answer) => answer.incomplete ?? []).join("\n") || undefined;
     const text = shell.screen === null ? null : `Committed ${steps.length} ${nounFor(steps.length, "step")}`;
-    return { text, json: () => ({ committed: steps.length }) };
+    return { text, json: () => ({ committed: steps.length }), incomplete };
   }
 
   /** Runs a line from the history again. In the history, that line replaces the `redo` command. */
@@ -245,7 +272,9 @@ export class Interpreter implements LineRunner {
   #deliverAnswer(statement: Statement, line: Line, answer: Answer | null): Outcome {
     const { name, call } = statement;
     if (answer === null) return { exitCode: 0, line };
-    const { json, value, incomplete } = answer;
+    const { json, value, incomplete, note } = answer;
+    if (note !== undefined && !this.#hasPrintedNote) this.shell.warn(note);
+    this.#hasPrintedNote ||= note !== undefined;
     if (name !== null) {
       this.#variables.set(
         name,
@@ -281,7 +310,14 @@ export class Interpreter implements LineRunner {
     }
     const isUnanswered = statement.command?.isQuestion === true && exitCode === 1;
     const foundNoServer = error instanceof NoServerError;
-    return { exitCode: isUnanswered ? ExitCode.unknown : exitCode, line, failure: described, foundNoServer };
+    const hasOpenQuote = "error" in statement && statement.hasOpenQuote;
+    return {
+      exitCode: isUnanswered ? ExitCode.unknown : exitCode,
+      line,
+      failure: described,
+      foundNoServer,
+      hasOpenQuote,
+    };
   }
 
   /** Reports, only once, that results could not be written. @returns True if this call reported it. */

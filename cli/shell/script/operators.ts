@@ -3,7 +3,7 @@
  * takes an operator for an ordinary word, so its own error would blame another word.
  */
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { listAbsoluteWords, type QuotingAdvice } from "../parse_call.ts";
+import { hidesData, listAbsoluteWords, type QuotingAdvice } from "../parse_call.ts";
 import type { Word } from "../words.ts";
 import type { Mistake, Scope, Statement } from "./statement.ts";
 import { describeOperator, operator as refusedOperator } from "./word_mistakes.ts";
@@ -20,7 +20,7 @@ export function explainOperator(
   line: string,
   words: readonly Word[],
   { command, error }: Mistake,
-  { place = null, isInTransaction }: Scope,
+  scope: Scope,
   read: (line: string) => Statement | Mistake | null,
 ): string | null {
   const word = words.find(({ source }) => operator.test(source.unquoted));
@@ -28,9 +28,11 @@ export function explainOperator(
   if (word === undefined || command === null || command.secret || words.some((each) => each.hasPassword)) {
     return null;
   }
-  const { start, unquoted } = word.source;
+  const { place = null, isInTransaction } = scope;
+  const isHidden = hidesData(command, words, scope);
+  const { start, typed, unquoted } = word.source;
   const { 0: found, index } = operator.exec(unquoted)!;
-  const at = line.indexOf(unquoted, start) + index;
+  const at = start + typed.length - unquoted.length + index;
   const sentence = `This line was not run: ${describeOperator(found)}`;
   const readValid = (text: string) => {
     const statement = read(text);
@@ -42,17 +44,19 @@ export function explainOperator(
   const asData = quotingAdvice === undefined ? "" : `\nIf it is data, ${quotingAdvice}`;
   if (found === "<" && takesData) {
     const withFile = `${line.slice(0, at)}-f ${line.slice(at + 1).trimStart()}`.trim();
-    return readValid(withFile) && `${sentence}\nTo read the data from a file, write: ${withFile}${asData}`;
+    return readValid(withFile) &&
+      `${sentence}\nTo read the data from a file, write: ${isHidden ? "-f FILE" : withFile}${asData}`;
   }
   const before = readValid(line.slice(0, at));
   if (before === null) return null;
+  const rest = isHidden ? ["…", found, "…"] : [...formatArguments(before, place), line.slice(at).trimEnd()];
   // A single command has neither the checks of an open transaction nor the servers of a `connect`.
   const advice = /^[;&]+$/.test(found)
     ? "Put each command on a line of its own"
     : isInTransaction
     ? "End the line before it. In your system's shell, you can pipe or redirect the output of a whole script"
     : "In your system's shell, with -s for the servers that this session has now, and with its login, run: " +
-      `zoon shell ${command.name} ${[...formatArguments(before, place), line.slice(at).trimEnd()].join(" ")}`;
+      `zoon shell ${command.name} ${rest.join(" ")}`;
   return `${sentence}\n${advice}${asData}`;
 }
 

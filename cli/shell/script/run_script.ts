@@ -4,6 +4,7 @@ import type { Line, Outcome } from "../line_runner.ts";
 import { redactLine } from "../redact_line.ts";
 import type { Shell } from "../shell_command.ts";
 import type { Interpreter, Report } from "./interpreter.ts";
+import { LinesAhead } from "./lines_ahead.ts";
 
 /**
  * Lines and bytes that are sent together. The next group is sent while the replies to the previous one are
@@ -69,8 +70,9 @@ export async function runAll(
   const pipeline = new Pipeline(note);
   let number = 0;
   let isAssigning = false;
+  const ahead = new LinesAhead(lines);
   try {
-    for await (const text of lines) {
+    for await (const text of ahead) {
       if (shell.signal.aborted) break;
       const line = { number: ++number, text };
       // The line may use a variable whose value is still in flight.
@@ -81,6 +83,10 @@ export async function runAll(
       }
       const statement = interpreter.read(line);
       if (statement === null) continue;
+      if (interpreter.needsParentAcl(statement)) {
+        await interpreter.loadParentAcls(statement, await ahead.look());
+        if (shell.signal.aborted) break;
+      }
       const sent = interpreter.sendAhead(statement, line);
       isAssigning ||= sent !== null && statement.name !== null;
       if (sent === null) {
@@ -92,7 +98,11 @@ export async function runAll(
         choosesServers ||= statement.command?.name === "connect";
         const mayGoOn = !shell.isPipeline && (shell.hasConnected || choosesServers);
         if (outcome.foundNoServer === true && !mayGoOn) firstUnsent = start;
-        if (shell.quitting || firstUnsent !== undefined) break;
+        if (outcome.hasOpenQuote) {
+          interpreter.hasGivenUp = true;
+          shell.warn("Stopped, since the lines after a quote that is not closed may be data");
+        }
+        if (shell.quitting || firstUnsent !== undefined || outcome.hasOpenQuote) break;
       } else if (
         pipeline.add(sent, text.length + ("call" in statement ? statement.call.data?.length ?? 0 : 0))
       ) {

@@ -4,7 +4,7 @@
  */
 import { type CliError, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeUnknownCommand, findCommand } from "../find_command.ts";
-import { type CallContext, parseCall, type ParsedCall } from "../parse_call.ts";
+import { type CallContext, endsInComment, parseCall, type ParsedCall } from "../parse_call.ts";
 import type { Call, ShellCommand } from "../shell_command.ts";
 import { type Lookup, type SplitLine, splitLine, type Word } from "../words.ts";
 import { explainOperator } from "./operators.ts";
@@ -24,6 +24,8 @@ export interface Mistake {
   readonly command: ShellCommand | null;
   readonly words: readonly Word[];
   readonly error: unknown;
+  /** True if a quote is not closed. The next lines may be the rest of that word, so they must not run. */
+  readonly hasOpenQuote?: boolean;
 }
 
 /** The context in which a line is parsed. */
@@ -63,21 +65,24 @@ export function readWords(
   const first = line.at(0);
   const rest = line.slice(1);
   const command = first === undefined || first.hasValue ? null : findCommand(scope.commands, first.text);
+  const hasOpenQuote = openQuote !== null &&
+    !(command === null ? rest.some(({ bare }) => bare === "#") : endsInComment(command, rest));
+  const notClosed = () => wrongUsage(`The ${openQuote} is never closed, and a word cannot span lines`);
   try {
     if (command === null) throw wrongUsage(explainMissingCommand(first, name, scope));
-    if (openQuote !== null && !endsInComment(command, rest, scope)) {
-      throw wrongUsage(`The ${openQuote} is never closed`);
-    }
+    // For a quote inside a word, `parseCall` says what to write.
+    if (hasOpenQuote && rest.at(-1)?.source.isQuoted) throw notClosed();
     const context = name === null
       ? scope
       : { ...scope, hasVariable: true, withStat: scope.namesWithFields?.has(name) !== false };
     const parsed = parseCall(command, rest, context);
+    if (hasOpenQuote) throw notClosed();
     const { call, help } = parsed;
     if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
     return { name, command, ...parsed };
   } catch (error) {
-    return { name, command, words: rest, error };
+    return { name, command, words: rest, error, hasOpenQuote };
   }
 }
 
@@ -86,14 +91,6 @@ function explainMissingCommand(word: Word | undefined, name: string | null, { co
   const asText = name === null ? "" : `; to keep text: ${name} = echo TEXT`;
   if (word.hasValue) return `A variable cannot be used as a command name${asText}`;
   return `${describeUnknownCommand(commands, word.text)}${asText}`;
-}
-
-function endsInComment(command: ShellCommand, words: readonly Word[], scope: Scope): boolean {
-  try {
-    return parseCall(command, words, { ...scope, isPrompt: false }).words.length < words.length;
-  } catch {
-    return false;
-  }
 }
 
 function noResultError({ name }: ShellCommand, { commands }: Scope): CliError {

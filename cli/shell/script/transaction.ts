@@ -61,18 +61,30 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   const multi = new PendingWrites(shell.client);
   /** For each step: the index after its last operation, and the function that builds its answer. */
   const added: { end: number; finish: (results: TransactionResult[]) => Promise<Answer> | Answer }[] = [];
+  const { client, parentAcls } = shell;
+  parentAcls.expire(true);
+  await parentAcls.load(client, steps.flatMap(({ command, call }) => command.creates?.(call) ?? []))
+    .catch(async (error: unknown) => {
+      throw await explainRefusal(error, shell.session.ready);
+    });
   for (const { spec, call, line } of steps) {
     const start = multi.size;
-    if ("add" in spec) {
-      spec.add(call, multi);
-      added.push({ end: multi.size, finish: (results) => spec.answer(call, results[start], shell) });
-    } else {
-      const finish = await spec.join(call, multi, shell).catch(async (error: unknown) => {
-        throw new StepError(line, await explainRefusal(error, shell.session.ready));
-      });
-      added.push({ end: multi.size, finish });
+    try {
+      if ("add" in spec) {
+        const note = spec.add(call, multi, shell) ?? undefined;
+        added.push({
+          end: multi.size,
+          finish: (results) => ({ ...spec.answer(call, results[start], shell), note }),
+        });
+      } else {
+        const finish = await spec.join(call, multi, shell);
+        added.push({ end: multi.size, finish });
+      }
+    } catch (error) {
+      throw new StepError(line, "add" in spec ? error : await explainRefusal(error, shell.session.ready));
     }
   }
+  for (const path of multi.writtenPaths) parentAcls.forget(path);
   let results: TransactionResult[];
   try {
     await checkSize(multi, shell);

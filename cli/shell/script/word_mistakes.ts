@@ -1,28 +1,43 @@
 /**
- * The language looks like bash, so people type what they would type there. A line is refused if bash would do
- * something with a word that this shell does not: expand a `$` or a backtick, redirect, start a second
- * command, or drop a quote or a backslash. Ordinary data has these characters, too: URLs, XML, JSON, regular
- * expressions. So each rule matches only the form that is almost surely a mistake. Single quotes make any
- * word data.
+ * The language looks like bash, so people type what they would type there. A word has the bytes that bash
+ * would pass, or its line is refused. For quotes and backslashes that rule is exact, with three exceptions:
+ * JSON needs no quotes, a backslash before a letter, a digit or a dot is data, and double quotes have more
+ * escapes.
+ *
+ * Ordinary data also has `$`, operators and patterns: URLs, XML, regular expressions. The rules for those
+ * guess, and match only the form that is almost surely a mistake. They only refuse, and never change bytes.
  *
  * A word may have a million characters, so each pattern must take linear time.
  */
 import { findClosestWord } from "../../../src/base/nearest.ts";
-import { isEscapedByTab, type Source, variables } from "../words.ts";
+import { notAPattern } from "../place.ts";
+import {
+  type Piece,
+  quotePieces,
+  readAsTyped,
+  readDoubleQuotesAsBash,
+  readSegment,
+  readWithEscapes,
+  type Segment,
+  splitSegments,
+  variables,
+} from "../quoting.ts";
+import type { Source } from "../words.ts";
 
-/** A pattern, and the message for the text that it matches. `advice` says how to quote the word. */
-type Rule = readonly [RegExp, (found: string, advice: string) => string];
+/** What a word names. A chroot counts as a path. `match` is a path that may be missing without an error. */
+export type WordRole = "path" | "match" | "file" | "other";
 
-/** What a word names. A chroot counts as a path. */
-export type WordRole = "path" | "file" | "other";
-
-export const asText = "put the word in single quotes";
-
-/** Single quotes cannot hold an apostrophe, and they would turn escapes and variables into text. */
-export function adviseOnDollar({ quoted, unquoted, uses }: Source): string {
-  const fitsSingleQuotes = uses.length === 0 && !/'|\\[^$]/.test(quoted) && !/'|\\[ x]/.test(unquoted);
-  return fitsSingleQuotes ? asText : "write \\x24 in place of $ or \\$, and \\x60 in place of ` or \\`";
+export interface WordMistake {
+  /** Names the rule. It has no part of the word, except for an operator. */
+  readonly rule: string;
+  /** The same with parts of the word. */
+  readonly detail?: string;
+  /** True if bash would drop a quote or a backslash, so that the word has two meanings. */
+  readonly isAmbiguous?: true;
 }
+
+/** A pattern, and the mistake for the text that it matches. */
+type Rule = readonly [RegExp, (found: string) => WordMistake];
 
 export function describeOperator(operator: string): string {
   return `${operator} is not an operator here: a line has one command, and no redirection`;
@@ -32,119 +47,187 @@ export function describeOperator(operator: string): string {
 export const operator =
   /^[;&|<>]+$|^[;&|]+(?=[A-Za-z])|^(?:\d*|&)>(?!=)|^\d*<(?!=|[^>]*>)|;$(?<!;.*;)|&$(?<!&.*&)/s;
 
-const explainOperator = (found: string, advice: string) =>
-  `${describeOperator(found)}; if it is data, ${advice}`;
-const explainQuote = (found: string) =>
-  `the ${found} inside a word would stay; put quotes around the whole word, and write \\" for a " inside`;
-const explainBackslash = (found: string, advice: string) =>
-  `the \\ of ${found} would stay; to write this text, ${advice}`;
-const explainPattern = (found: string, advice: string) =>
-  `${found} is not expanded here; if it is part of the name, ${advice}`;
+const explainOperator = (found: string) => ({ rule: describeOperator(found.replace(/^\d{2,}/, "")) });
+const explainPattern = (found: string) => ({
+  rule: "braces and ~ are not expanded here",
+  detail: `${found} is not expanded here`,
+});
+const ambiguous = (rule: string) => (): WordMistake => ({ rule, isAmbiguous: true });
+const explainBackslash = ambiguous("bash would drop a backslash outside quotes, and zkCli would keep it");
+const finalBackslash: Rule = [/\\$(?<!\\.*\\)/s, () => ({ rule: "a \\ at the end does not join two lines" })];
+const byteEscape: Rule = [/\\x[\da-fA-F]{2}/, () => ({ rule: "\\xNN is one byte only in quotes" })];
 
-const jsonRules: readonly Rule[] = [
-  [operator, explainOperator],
-  [
-    /\\x[0-9a-fA-F]{2}/,
-    (found) => `${found} would be one byte; use double quotes for the byte, or single quotes for the text`,
-  ],
+/** For a word that does not begin with a quote, and is no JSON. */
+const unquotedRules: readonly Rule[] = [
+  [/["']/, ambiguous("bash would drop a quote inside a word, and zkCli would keep it")],
+  finalBackslash,
+  [/\\(?![\p{L}\p{N}.])/u, explainBackslash],
+  byteEscape,
 ];
 
-const otherRules: readonly Rule[] = [
-  [/\\[$;&|<>"']/, explainBackslash],
-  ...jsonRules,
-  // As in $'a\n'. After another quote it is data, as in {'end':'a$'}.
-  [/\$(?=["'])(?<=^[^"']*)./, explainQuote],
-  [/\\$(?<!\\.*\\)/s, (_, advice) => `a \\ at the end does not join two lines; if it is data, ${advice}`],
+/** For what follows a closing quote. A `"` stands for further quoted text. */
+const afterQuoteRules: readonly Rule[] = [
+  finalBackslash,
+  [/\\/, explainBackslash],
+  [/\$"/, () => ({ rule: "bash would drop a $ before a quote" })],
+  [/[;&|<>()]/, explainOperator],
+  [/^[^{]*\{.*(?:,|\.\.)/s, () => explainPattern("{…}")],
 ];
 
 const pathRules: readonly Rule[] = [
-  ...otherRules,
-  [/;|&&|\|\|/, explainOperator],
-  [/^[^<]*?(?<![-=])>(?!=)/, (_, advice) => explainOperator(">", advice)],
-  [/\\[()]/, explainBackslash],
-  // A single apostrophe is part of a name, as in /users/O'Brien.
-  [/"|(?<=\/)'|'(?=.*')/s, explainQuote],
+  [operator, explainOperator],
+  [/;(?![\w.-]+=)|&&|\|\|/, explainOperator],
+  [/^[^<]*?(?<![-=])>(?!=)/, () => explainOperator(">")],
   [/\{(?=[^{}]*(?:,|\.\.))[^{}]*\}/, explainPattern],
 ];
 
 const rulesByRole: Readonly<Record<WordRole, readonly Rule[]>> = {
-  other: otherRules,
+  other: [[operator, explainOperator]],
   path: pathRules,
+  match: pathRules,
   file: [...pathRules, [/^~(?=[\w.-]*\/|$)/, explainPattern]],
 };
 
-/** Matches up to the first quote in `$host:"$port"`, but not in `$key="v"`, `$name's` or `$v,{"a":1}`. */
-const quoteAfterVariable: Rule = [/^[^"'[{]*(?<!=)(?:"|'(?=.*'))/s, (found) => explainQuote(found.at(-1)!)];
-
 /** Most words have none of the characters that the rules look for. */
-const special = /[$`\\"';|&<>{~]/;
+const special = /[$`\\"';|&<>{~*]/;
 /** Matches a variable, or else an expansion that only bash has. */
 const expansions = new RegExp(`${variables.source}|\\$[{\\d(@*#?$!-]|\``, "g");
-/** Matches a key such as `"$ref":`, also with escaped quotes. */
-const jsonKey = /"\$[A-Za-z_][\w.-]*(?=\\?"\s*:)/g;
+/** Matches a key such as `"$ref":`. */
+const jsonKey = /"\$[A-Za-z_][\w.-]*(?=":)/g;
 const quotedJson = /^[[{](?:[[{\s\d.,-]|[\]}]+,|true|false|null|\\[nrt])*\\"/;
+
+/** True for an object or an array. A variable may stand in place of a number. */
+export function isJson(typed: string): boolean {
+  if (!/^[[{]/.test(typed)) return false;
+  try {
+    JSON.parse(typed.replace(variables, "1"));
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 /**
  * @param names The names of the variables that are set.
- * @returns What bash would do differently with a word, and the remedy; undefined if the word may run.
+ * @returns What bash would do differently with a word; undefined if the word may run.
  */
-export function findWordMistake(source: Source, role: WordRole, names: Iterable<string>): string | undefined {
-  if (!special.test(source.unquoted) && !special.test(source.quoted)) return undefined;
-  const quoted = maskEscapes(source.quoted, /\\\\|\\x(?:24|60)/g);
-  const unquoted = maskEscapes(source.unquoted, /\\[\\ \t]|\\x[0-9a-f]{2}/g)
-    .replace(/^\\["']/, (escape) => source.isQuoted ? escape : "%");
-  const isJson = role === "other" && /^[[{][^\\"]*"/.test(unquoted);
-  const rules = isJson ? jsonRules : rulesByRole[role];
-  const advice = source.uses.length === 0 ? asText : "put the word in double quotes";
-  const first: Rule[] = source.isQuoted
-    ? [[/["']/, explainQuote]]
-    : source.uses[0]?.isFirst
-    ? [quoteAfterVariable]
-    : [];
-  return findExpansion(quotedJson.test(quoted) ? quoted.replace(jsonKey, '"') : quoted, source, names) ??
-    findExpansion(isJson ? unquoted.replace(jsonKey, '"') : unquoted, source, names) ??
-    applyRules([[/\\\$/, explainBackslash]], quoted.replace(variables, "%"), adviseOnDollar(source)) ??
-    findUnintendedEscape(source.quoted) ??
-    applyRules([...first, ...rules], unquoted.replace(variables, "%"), advice);
+export function findWordMistake(
+  source: Source,
+  role: WordRole,
+  names: Iterable<string>,
+): WordMistake | undefined {
+  const { typed, isQuoted, unquoted } = source;
+  if (!special.test(typed) || typed === "\\'") return undefined;
+  if (role === "other" && !/[ \t]/.test(typed) && isJson(typed.replace(/^--[\w-]+=/, ""))) {
+    return findExpansion(typed.replace(jsonKey, '"'), source, names);
+  }
+  const { segments } = splitSegments(typed, 0);
+  const expanding = segments.filter(({ quote }) => quote === null || quote === '"').map(({ body }) => body);
+  const masked = unquoted.replace(
+    isQuoted ? /\\./gs : /\\[\\ \t]/g,
+    (escape) => /[ \t"']/.test(escape) ? "%" : escape,
+  ).replace(variables, "%");
+  const mistake = applyRules(isQuoted ? afterQuoteRules : unquotedRules, masked);
+  // The blanks keep a `$` at the end of one segment from the start of the next.
+  const expansion = findExpansion(expanding.join(" ").replace(/\\./gs, "%"), source, names);
+  if (expansion !== undefined) return { ...expansion, isAmbiguous: mistake?.isAmbiguous };
+  // A pattern matches no znode, and the command would report that as success.
+  const hasStar = role === "match" && expanding.some((body) => body.includes("*"));
+  return mistake ?? segments.map(findEscapeMistake).find((each) => each !== undefined) ??
+    applyRules(rulesByRole[role], masked) ?? (hasStar ? { rule: notAPattern } : undefined);
 }
 
-/** Hides escapes from the rules. A `\\` stays visible as one backslash, which escapes nothing. */
-function maskEscapes(typed: string, escapes: RegExp): string {
-  return typed.replace(escapes, (escape, at: number) => {
-    if (escape === "\\\\") return "\\%";
-    return escape[1] !== "x" || isEscapedByTab(typed, at) ? "%" : escape;
-  });
+/**
+ * @param names The names of the variables that are set. Any other `$name` is text.
+ * @param offset Where the value begins in a word such as `--name=VALUE`.
+ * @returns For each meaning of a refused word, a label and a word that has exactly that meaning.
+ */
+export function listMeanings(
+  source: Source,
+  { isAmbiguous }: WordMistake,
+  names: Iterable<string>,
+  offset: number,
+): [string, string][] {
+  const typed = source.typed.slice(offset);
+  const { segments, openQuote } = splitSegments(typed, 0);
+  const read = (readUnquoted: (text: string) => Piece[]) =>
+    !source.isQuoted
+      ? readUnquoted(typed)
+      : segments.flatMap((each) => each.quote === null ? readUnquoted(each.body) : readSegment(each));
+  const asBash = segments.flatMap((each) =>
+    each.quote === '"' ? readDoubleQuotesAsBash(each.body) : readSegment(each)
+  );
+  const hasDoubtfulEscape = segments.some((each) => each.quote === '"' && findUnintendedEscape(each.body));
+  const isBashMeaning = (isAmbiguous || hasDoubtfulEscape) && openQuote === null;
+  const known = new Set(names);
+  const [escaped, plain, bash] = [read(readWithEscapes), read(readAsTyped), asBash].map((pieces) =>
+    quotePieces(
+      pieces.map((piece) =>
+        typeof piece === "object" && "name" in piece && !known.has(piece.name) ? piece.typed : piece
+      ),
+    )
+  );
+  const meanings: [string, string][] = [];
+  if (escaped !== plain) meanings.push(["If the backslash is an escape", escaped]);
+  const isOnlyOne = meanings.length === 0 && !(isBashMeaning && bash !== plain);
+  const asTyped = hasDoubtfulEscape ? "If the backslash is an escape" : "For the text as typed";
+  meanings.push([isOnlyOne ? "If it is data" : asTyped, plain]);
+  if (isBashMeaning && bash !== plain && bash !== escaped) meanings.push(["For what bash would pass", bash]);
+  return meanings;
 }
 
-function applyRules(rules: readonly Rule[], typed: string, advice: string): string | undefined {
+function applyRules(rules: readonly Rule[], typed: string): WordMistake | undefined {
   for (const [pattern, explain] of rules) {
     const found = pattern.exec(typed);
-    if (found !== null) return explain(found[0], advice);
+    if (found !== null) return explain(found[0]);
   }
 }
 
-function findExpansion(typed: string, source: Source, names: Iterable<string>): string | undefined {
-  const [unset, advice] = [new Set(source.unset), adviseOnDollar(source)];
-  for (const [found, backslash, , bareName, nameInBraces] of typed.matchAll(expansions)) {
+function findExpansion(text: string, source: Source, names: Iterable<string>): WordMistake | undefined {
+  for (const [found, bareName, nameInBraces] of text.matchAll(expansions)) {
     const name: string | undefined = bareName ?? nameInBraces;
     if (name === undefined) {
-      return `bash expands ${found}, but this shell only $name and \${name}; if it is data, ${advice}`;
+      const describe = (what: string) => `bash expands ${what}, but this shell only $name and \${name}`;
+      return { rule: describe("backticks, $(…), $1 and the like"), detail: describe(found) };
     }
-    if (unset.has(name)) {
-      return `${describeUnsetVariable(name, backslash !== "", names)} If it is data, ${advice}`;
+    if (source.unset.has(name)) {
+      const detail = describeUnsetVariable(name, names);
+      // In a longer word, the name may be a part of a password.
+      const isWholeWord = source.typed === found || source.typed === `"${found}"`;
+      return { rule: isWholeWord ? detail : "a variable is not set; --var NAME=VALUE sets it", detail };
     }
   }
+}
+
+function findEscapeMistake({ quote, body }: Segment): WordMistake | undefined {
+  if (quote === "$'" && hasUnportableEscape(body)) {
+    return { rule: "in $'…', a zero byte or an invalid escape would not be what bash passes" };
+  }
+  const escape = quote === '"' ? findUnintendedEscape(body) : undefined;
+  const describe = (what: string) =>
+    `${what} in double quotes would be one character, and bash would keep it`;
+  return escape === undefined ? undefined : { rule: describe("an escape"), detail: describe(escape) };
+}
+
+/** Bash ends `$'…'` at a zero byte, writes invalid UTF-8 for some code points, and has rarer escapes. */
+function hasUnportableEscape(body: string): boolean {
+  const isInvalid = (piece: Piece) =>
+    typeof piece === "string" ? /[\0\p{Cs}]/u.test(piece) : (piece as Uint8Array)[0] === 0;
+  return /\\(?:c(?![A-Za-z])|x\{)/.test(body.replaceAll("\\\\", "%")) ||
+    readSegment({ quote: "$'", body }).some(isInvalid);
 }
 
 /**
  * Escapes in double quotes are usually intended. The exceptions are a Windows path, a word with other
  * backslashes, such as a regular expression, and the inside of a JSON string.
+ *
+ * @returns The first escape of such a text.
  */
 function findUnintendedEscape(quoted: string): string | undefined {
   const isJson = quotedJson.test(quoted);
   let isInString = false;
   // In YAML, a line feed follows a key.
-  let isSuspect = /(?<![\w.-])[A-Za-z]:\\(?![\\"]|n\b|r\\n|x24|x2a|x60)/.test(quoted);
+  let isSuspect = /(?<![\w.-])[A-Za-z]:\\(?![\\"$`]|n\b|r\\n|x24|x2a|x60)/.test(quoted);
   let first: string | undefined;
   const escapes = /\\\\\\[\\"]|\\(?:([ntr0]|x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4})|.)/g;
   for (const [escape, known] of quoted.matchAll(escapes)) {
@@ -155,17 +238,15 @@ function findUnintendedEscape(quoted: string): string | undefined {
       isSuspect ||= isInString;
     }
   }
-  if (!isSuspect || first === undefined) return undefined;
-  return `${first} in double quotes would be one character; to keep the backslash, use single quotes`;
+  return isSuspect ? first : undefined;
 }
 
-function describeUnsetVariable(name: string, isEscaped: boolean, names: Iterable<string>): string {
-  if (isEscaped) return `\\$${name} would keep its backslash, since $${name} is not set.`;
+function describeUnsetVariable(name: string, names: Iterable<string>): string {
   // Any two one-letter names are similar, so suggest one only if it differs just in case.
   const near = findClosestWord(
     name,
     [...names].filter((each) => name.length > 1 || each.toLowerCase() === name.toLowerCase()),
   );
-  const advice = near === null ? `--var ${name}=VALUE sets it.` : `did you mean $${near}?`;
+  const advice = near === null ? `--var ${name}=VALUE sets it` : `did you mean $${near}?`;
   return `$${name} is not set; ${advice}`;
 }

@@ -130,10 +130,11 @@ export function CreateForm({ change: { parent }, ...events }: FormProps<"create"
       ready={isReady
         ? { request: { op: "create", path, data: data.toBase64() }, verb: "Create", then: path }
         : null}
-      review={() => (
+      review={({ warnings }) => (
         <>
           <p>
-            Create <Path path={path} />, persistent and open to everybody, with{" "}
+            Create <Path path={path} />, persistent{warnings?.length ? "" : " and open to everybody"}, with
+            {" "}
             {formatBytes(data?.length ?? 0)} of data:
           </p>
           <DataDiff before={nothing} after={data ?? nothing} />

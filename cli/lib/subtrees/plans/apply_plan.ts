@@ -65,6 +65,8 @@ export interface ApplyOptions {
   /** Receives a warning about something that the apply could not preserve. */
   readonly onLoss?: (sentence: string) => void;
   readonly onAdvanced?: (counter: Counter) => void;
+  /** Receives each znode with numbered children whose counter stays too low. */
+  readonly onLowQueue?: (path: string) => void;
 }
 
 /** @throws {ApplyError} @throws {CliError} If the plan is refused before its first write. */
@@ -164,12 +166,14 @@ class Apply {
 
   /** Sets the final counters and ACLs. Ignores the first Ctrl-C, since a move cannot be run again. */
   async #finishPlan(): Promise<void> {
-    const { onLoss } = this.#options;
+    const { onLoss, onLowQueue } = this.#options;
+    const { counters, lowQueues = [] } = this.#plan;
+    for (const path of lowQueues) onLowQueue?.(path);
     const onAdvanced = (counter: Counter) => {
       this.#advanced.add(counter);
       this.#options.onAdvanced?.(counter);
     };
-    for (const loss of await advanceCounters(this.#client, this.#plan.counters, this.#abandon, onAdvanced)) {
+    for (const loss of await advanceCounters(this.#client, counters, this.#abandon, onAdvanced, onLowQueue)) {
       onLoss?.(loss);
     }
     await this.#acls.setFinalParentAcls();

@@ -69,6 +69,10 @@ export class PendingWrites implements Transaction {
     return this.#multi.size;
   }
 
+  get writtenPaths(): Iterable<string> {
+    return this.#writes.keys();
+  }
+
   check(path: string, version: number): this {
     this.#multi.check(path, version);
     return this.#remember({ op: "check", path });

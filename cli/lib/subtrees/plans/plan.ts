@@ -61,6 +61,8 @@ export interface Plan {
   readonly batches: readonly (readonly Change[])[];
   /** Sequence counters to advance once all is written. */
   readonly counters: readonly Counter[];
+  /** The znodes with numbered children whose counters are out of reach. */
+  readonly lowQueues?: readonly string[];
   /** Warnings about what the plan cannot preserve. */
   readonly warnings: readonly string[];
   /** The znodes whose data may be a secret, and that everybody will be able to read. */

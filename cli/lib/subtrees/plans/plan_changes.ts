@@ -11,6 +11,7 @@ import { showText } from "../../kit/text/show.ts";
 import { fetchAcl, findLockout, findViolatedIdSyntax, isAuthEntry, isSameAcl } from "../acls.ts";
 import { type Exposure, exposures, findExposedZnodes, findExposureRefusal } from "./exposed_data.ts";
 import { hasOwnEntries, LimitedParents, withoutOwnEntries } from "./limited_parents.ts";
+import { inheritAcl, readParentAcl } from "../inherited_acl.ts";
 import type { Logins } from "../logins.ts";
 import { newZnode, type PendingWrites, type TargetZnode, toTargetZnode } from "./pending_writes.ts";
 import {
@@ -134,12 +135,12 @@ class Planner {
     let refusal = this.#findLossAtRoot(sources, changes) ?? this.#findChildOfEphemeral(changes) ??
       this.#findLockout(changes);
     if (acls === "inherit") changes = await this.#inheritAcls(changes);
-    const { counters, warnings } = planCounters(sources, changes, this.#foundParents);
+    const { warnings, ...counters } = planCounters(sources, changes, this.#foundParents);
     const exposed = await findExposedZnodes(sources, changes, (path) => this.#peekAcl(path), signal);
     if (acls === "compare") refusal ??= findExposureRefusal(exposed, changes);
     return await completePlan(this.#client, {
       changes,
-      counters,
+      ...counters,
       exposed,
       warnings: [...this.#listWarnings(changes, exposed, refusal !== undefined), ...warnings],
       refusal,
@@ -439,17 +440,18 @@ class Planner {
     if ([...heirs].some(({ path }) => path === "/")) {
       throw createZkError(ErrorCode.noNode, { op: "getAcl", path: "/" });
     }
-    const tops = new Set([...heirs].map(({ path }) => parentPath(path)).filter((path) => !acls.has(path)));
-    await forEachPipelined([...tops], walkRequestsMax, signal, async (path) => {
-      const acl = withoutOwnEntries(pending?.findAcl(path) ?? (await fetchAcl(this.#client, path)).acl);
-      if (hasHiddenHash(acl)) {
-        throw failure(
-          `New znodes get the ACL of ${path}, but the server shows its password hashes only with the admin permission`,
-          { code: "NOAUTH", path },
-        );
-      }
-      acls.set(path, acl);
-    });
+    const tops = Map.groupBy([...heirs].map(({ path }) => path), parentPath);
+    await forEachPipelined(
+      [...tops.keys()].filter((path) => !acls.has(path)),
+      walkRequestsMax,
+      signal,
+      async (path) => {
+        const acl = pending?.findAcl(path) ?? await readParentAcl(this.#client, path);
+        if (acl === null) throw createZkError(ErrorCode.noNode, { op: "getAcl", path });
+        const remedy = "import JSON that names ACLs, without --no-acls";
+        acls.set(path, inheritAcl(path, acl, tops.get(path)![0], remedy));
+      },
+    );
     return changes.map((change) => {
       if (change.action !== "create" || !heirs.has(change)) return change;
       const acl = acls.get(parentPath(change.path))!;

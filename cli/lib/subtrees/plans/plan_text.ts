@@ -75,6 +75,7 @@ export function stepsToJson(steps: readonly Step[]) {
 /** Prints an apply's changes as they happen: every delete, and the first few of the other steps. */
 export class ApplyReport {
   readonly steps: Step[] = [];
+  readonly lowQueues: string[] = [];
   readonly #print: (lines: string) => void;
   #others = 0;
 

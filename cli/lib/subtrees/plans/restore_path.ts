@@ -1,7 +1,7 @@
 import type { ZooKeeper } from "../../../../mod.ts";
 import { withChroot } from "../../../../src/client/connection_string.ts";
 import type { DataTree } from "../../../../src/tree/data_tree.ts";
-import { CliError } from "../../kit/errors.ts";
+import { CliError, failure } from "../../kit/errors.ts";
 import { LineOutput, writeErr, writeOut } from "../../kit/output.ts";
 import { getSignalExitCode, interruptedTooLate, Interruption } from "../../kit/process/interruption.ts";
 import { listStopSignals } from "../../kit/process/stop_signals.ts";
@@ -12,6 +12,7 @@ import { formatPlanId, identifyPlan, requireMatchingPlanId } from "./plan_id.ts"
 import { describeDryRun, formatStep, summarizeSteps } from "./plan_text.ts";
 import { applyRestore, checkRestore, planRestore, type RestoreOptions } from "./restore_subtree.ts";
 import { showSteps } from "./show_plan.ts";
+import { describeLowQueues } from "../sequence_counters.ts";
 import type { ZnodeContent } from "../subtree.ts";
 import { listZnodes, readZnodeContent } from "../tree_znodes.ts";
 
@@ -67,11 +68,13 @@ export async function restorePath(
     return await checkRestore(client, plan);
   }
   const changes: Change[] = [];
+  const lowQueues: string[] = [];
   await delaySignals(async (interruption) => {
     await applyRestore(client, plan, {
       ...interruption.deferInterrupt(),
       wasReviewed: flags.plan !== undefined,
       onLoss: printNotice,
+      onLowQueue: (queue) => lowQueues.push(queue),
       onAdvanced: (counter) => printNotice(formatStep(counter, "done")),
       onWritten(written) {
         for (const change of written) {
@@ -85,6 +88,8 @@ export async function restorePath(
     });
     if (!json) writeOut(`${summarizeSteps(changes, "done")}\n`);
   });
+  const incomplete = describeLowQueues(lowQueues);
+  if (incomplete !== undefined) throw failure(incomplete);
 }
 
 /** Delays the exit on a signal until `work` has stopped and reported the state that it leaves. */

@@ -223,8 +223,10 @@ test.each(seeds.slice(0, 30))("seed %d: an export does what its dry run shows", 
   const chance = new Chance(seed);
   const root = `/export-${seed}`;
   const common = vary(new Map([["", makeZnode(chance)], ["/z", makeZnode(chance)]]), chance, 5);
-  await plant(root, vary(common, chance, 3, 0.3).set("/zz", makeZnode(chance)));
-  const files = [...vary(common, chance, 3)].filter(([path]) => !path.includes("/."));
+  // An export refuses to delete most of the top-level names.
+  const shared = [..."12345678"].map((digit) => [`/shared${digit}`, makeZnode(chance)] as const);
+  await plant(root, new Map([...vary(common, chance, 3, 0.3), ...shared]).set("/zz", makeZnode(chance)));
+  const files = [...vary(common, chance, 3), ...shared].filter(([path]) => !path.includes("/."));
   const place = save(`files-${seed}`, new Map(files), true);
   const readFiles = () =>
     new Map(

@@ -2,6 +2,7 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import { unshare } from "../../../kit/namespaces.ts";
 import { runProcess, runProcessSync, startProcess } from "../../../kit/process.ts";
@@ -36,7 +37,9 @@ test("a script with a variable that is not set runs no line, and --check needs t
   const script = "create /db\nset /db $PASSWORD";
   const { code, err } = await run(script, "-f", "-");
   expect([code, await fixture.zk.exists("/db")]).toEqual([2, null]);
-  expect(err).toMatch(/^stdin, line 2: This line was not run: \$PASSWORD is not set; .*\nNothing was run\n$/);
+  expect(err).toMatch(
+    /^stdin, line 2: This line was not run: \$PASSWORD is not set; .*\n.*--check.*\nNothing was run\n$/,
+  );
   expect((await run(script, "--check")).code).toBe(2);
   expect(await run(script, "--check", "--var", "PASSWORD=x")).toEqual({ code: 0, out: "", err: "" });
 });
@@ -188,7 +191,9 @@ describe("a lost reply", () => {
     let state = "waiting" as "waiting" | "armed" | "done";
     using proxy = await startProxy(fixture.server.address, (cut) => ({
       onRequest(frame) {
-        if (state === "waiting" && frame.includes("/cut")) state = "armed";
+        if (state === "waiting" && frame.includes("/cut") && frame.readInt32BE(8) !== OpCode.getACL) {
+          state = "armed";
+        }
       },
       onReply() {
         if (state !== "armed") return;
@@ -337,11 +342,13 @@ describe("a script that goes on after a failure", () => {
   });
 
   test("names each line that fails, and counts them", async () => {
-    const script = 'sync /\nset /a "open\nget /nowhere\nsync /';
+    const script = 'sync /\nset /a "$unset"\nget /nowhere\nsync /';
     const { code, out, err } = await run(script, "--pipeline", "--json");
     expect([code, out.match(/"line":\d/g)]).toEqual([2, ['"line":2', '"line":3']]);
     expect(err).toBe(
-      'The " is never closed\nFailed at line 2: set /a ***\n' +
+      "This line was not run: $unset is not set; --var unset=VALUE sets it\n" +
+        "If it is data, quote the whole word as in bash. With --check, the shell shows what to write\n" +
+        'Failed at line 2: set /a "$unset"\n' +
         "Node does not exist: /nowhere\nFailed at line 3: get /nowhere\n2 of 4 lines failed\n",
     );
   });
@@ -349,7 +356,9 @@ describe("a script that goes on after a failure", () => {
 
 test("--var without a value takes it from the environment, which must have it", async () => {
   const options = { input: 'echo "$PW,$EMPTY"', env: { PW: "a b=c", EMPTY: "" } };
-  expect((await runShell(["--var", "PW", "--var", "EMPTY"], options)).out).toBe("a b=c,\n");
+  expect((await runShell(["--var", "PW", "--var", "EMPTY="], options)).out).toBe("a b=c,\n");
+  expect(await runShell(["--var", "PW", "--var", "EMPTY"], options))
+    .toMatchObject({ code: 2, out: "", err: expect.stringContaining("EMPTY is empty") });
   const unset = await runShell(["--var", "NOT_SET"], options);
   expect([unset.code, unset.out]).toEqual([2, ""]);
   expect(unset.err).toContain("The environment variable NOT_SET is not set");

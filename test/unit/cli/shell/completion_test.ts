@@ -74,7 +74,7 @@ describe("complete()", () => {
   });
 
   test("quotes names with blanks, in the style of the open quote", async () => {
-    expect(await hits("get /two")).toEqual([String.raw`/two\ words`]);
+    expect(await hits("get /two")).toEqual(["'/two words'"]);
     expect(await hits(`get "/two w`)).toEqual([`"/two words`]);
     expect(
       (await complete(`get "/two w`, commandTable, (path) => Promise.resolve(tree[path] ?? []))).replaced,

@@ -8,7 +8,6 @@ import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { findCommand } from "../../../../cli/shell/find_command.ts";
 import { findFlag } from "../../../../cli/shell/parse_call.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
-import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
 import { runAll, runUntilFailure } from "../../../../cli/shell/script/run_script.ts";
 import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
 import type { ZooKeeper } from "../../../../mod.ts";
@@ -57,7 +56,7 @@ const ways = {
   "line by line": (lines, { run }) => runEach(lines, run),
   "-k": (lines, { interpreter }) => runAll(interpreter, lines),
   "--pipeline"(lines, { interpreter, shell }) {
-    shell.parentsAhead = new ParentsAhead();
+    shell.isPipeline = true;
     return runAll(interpreter, lines);
   },
   "zkCli.sh"(lines, { shell }) {
@@ -193,7 +192,7 @@ describe("znodes", () => {
     ["create -s /a/", 0, "Created /a/0000000002"],
     ["create -b -f DIR/base64 /x; get /x", 0, "Created /x | hi"],
     ["create -f DIR/text /x wrong", 1, "Acl is not valid : /x | wrong…"],
-    ["set -f DIR/text /a two words", 2, 'set does not take "two" | set path data…'],
+    ["set -f DIR/text /a two words", 2, "set does not take so many words | set path data…"],
     ["create --if-missing --json /x", 0, '{"path":"/x","created":true,…'],
     ["create --if-missing --json /a", 0, '{"path":"/a","created":false,…'],
     ["set --if-different --json /a one", 0, '{"path":"/a","changed":false,…'],
@@ -293,9 +292,13 @@ describe("what decides a write or an exit code", () => {
 describe("export and import", () => {
   const closed = "export /a DIR/a.json; setAcl /a/b auth::cdrwa";
   testRows(["line by line"], [
-    ["export --delete --dry-run /a/c DIR/tree/; import /x DIR/tree/; ls /x", 0, "Dry run on zk1:2181… | [b]"],
+    [
+      "export /a DIR/t/; delete /a/b; export --delete --dry-run /a DIR/t/; import /x DIR/t/; ls /x",
+      0,
+      "…Dry run on zk1:2181… | [b, c]",
+    ],
     ["export /a/c DIR/tree/; import /x DIR/tree/; ls /x", 1, "…Nothing was written… | [b]"],
-    ["export --delete /a/c DIR/tree/; import /x DIR/tree/; ls /x", 0, "… | [d]"],
+    ["export /a DIR/t/; delete /a/b; export --delete /a DIR/t/; import /x DIR/t/; ls /x", 0, "… | [c]"],
     ["export --plan 0123456789ab /a/c DIR/new/", 1, "…0123456789ab…"],
     ["import -f /a DIR/tree/; get /a/b; ls /a", 0, "… | new | [b, c]"],
     ["import -f --delete --json /a DIR/tree/; ls /a", 0, '…"deleted":2,… | [b]'],

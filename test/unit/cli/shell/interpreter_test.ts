@@ -239,7 +239,7 @@ describe("a common mistake", () => {
     const { run, seen } = shellOn(new FakeTree());
     expect(await run("create /two words here")).toBe(1);
     expect(seen.err).toBe(
-      'Acl is not valid : /two\n"here" is read as an ACL; put data with spaces in quotes: create /two "words here"\n',
+      "Acl is not valid : /two\nThe word after the data is read as an ACL; put data with spaces in quotes. With --check, the shell shows what to write\n",
     );
   });
 

@@ -5,7 +5,8 @@ import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { readLine, type Statement } from "../../../../cli/shell/script/statement.ts";
 import { Variables } from "../../../../cli/shell/script/variables.ts";
-import { quoteWord, splitLine } from "../../../../cli/shell/words.ts";
+import { quoteWord } from "../../../../cli/shell/quoting.ts";
+import { splitLine } from "../../../../cli/shell/words.ts";
 import { Chance } from "../../../kit/chance.ts";
 import { countCases, slowTest } from "../../../kit/quick_run.ts";
 
@@ -119,10 +120,10 @@ describe("whatever a line holds", () => {
     forSeeds((chance) => {
       const line = textOf(chance) + textOf(chance);
       const other = new Variables(new Map([["other", "x"]]));
-      const plain = line.replaceAll("$", "%");
+      const hide = (text: string) => text.replace(/\$(?=[{\w])/g, "%");
       const texts = (words: ReturnType<typeof splitLine>) =>
-        words.words.map(({ text }) => text.replaceAll("$", "%"));
-      expect(texts(splitLine(line, other.lookup))).toEqual(texts(splitLine(plain)));
+        words.words.map(({ text }) => text.replaceAll("$", "%").replace(/\\+%/g, "%"));
+      expect(texts(splitLine(line, other.lookup))).toEqual(texts(splitLine(hide(line))));
     });
   });
 
@@ -136,7 +137,7 @@ describe("whatever a line holds", () => {
   test("what Tab types is read back as it was", () => {
     forSeeds((chance) => {
       const text = `/${textOf(chance)}`;
-      for (const typed of [quoteWord(text), `${quoteWord(text, '"')}"`]) {
+      for (const typed of [quoteWord(text), quoteWord(text, '"')]) {
         expect(statement(`set /a ${typed}`, { v: "x", w: "y" }).call.text(1)).toBe(text);
       }
     });

@@ -4,7 +4,6 @@ import { defineShellCommand } from "../../../../cli/shell/command.ts";
 import { zoonCommands } from "../../../../cli/shell/find_command.ts";
 import { formatColumns } from "../../../../cli/shell/commands/list_text.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
-import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { ChildList } from "../../../../cli/lib/subtrees/child_list.ts";
 import { isUnknownCommand } from "../../../../cli/command_table.ts";
@@ -107,10 +106,11 @@ describe("a script", () => {
   test("with --pipeline sends a shared parent once, and waits only for a variable", async () => {
     const tree = new FakeTree();
     const { interpreter, shell, seen } = shellOn(fakeZooKeeper(tree));
-    shell.parentsAhead = new ParentsAhead();
+    shell.isPipeline = true;
     const lines = ["create -p /a/b/c", "set -p /a/b/d x", "v = get /a/b/d", "set -v 0 /a y", "echo $v"];
     expect([await runAll(interpreter, lines), seen.out]).toEqual([0, "Created /a/b/c\nx\n"]);
-    expect([tree.requests.length, tree.underWayMost]).toEqual([7, 7]);
+    // The ACLs of /, /a and /a/b are read first.
+    expect([tree.requests.length, tree.underWayMost]).toEqual([10, 7]);
   });
 });
 

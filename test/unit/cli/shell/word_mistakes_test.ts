@@ -3,9 +3,10 @@ import { describe, expect, test } from "bun:test";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { complete } from "../../../../cli/shell/prompt/completion.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
-import { readLine, type Statement } from "../../../../cli/shell/script/statement.ts";
+import { runAll } from "../../../../cli/shell/script/run_script.ts";
+import { readLine } from "../../../../cli/shell/script/statement.ts";
 import { Variables } from "../../../../cli/shell/script/variables.ts";
-import { quoteWord } from "../../../../cli/shell/words.ts";
+import { quoteWord } from "../../../../cli/shell/quoting.ts";
 import { Chance } from "../../../kit/chance.ts";
 import { countCases } from "../../../kit/quick_run.ts";
 import { MemoryServer } from "../memory_server.ts";
@@ -13,7 +14,7 @@ import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
 
 const given = new Map([["v", "1"]]);
-const scope = { commands: commandTable, isLine: true, isInTransaction: false, place: "/" };
+const scope = { commands: commandTable, isLine: true, isInTransaction: false, place: "/", names: ["v"] };
 const read = (line: string) => readLine(line, new Variables(given).lookup, scope)!;
 const splitRows = (text: TemplateStringsArray) =>
   text.raw[0].replaceAll("%", "`").replaceAll("@{", "${").trim().split("\n").map((row) =>
@@ -22,19 +23,26 @@ const splitRows = (text: TemplateStringsArray) =>
 
 // In these tables, % stands for a backtick, and @{ for the start of a variable in braces.
 const refused = splitRows`
+  set /a O'Brien                          a quote inside a word
+  set /a {'a':1}                          a quote inside a word
+  set /a \\nas\x                          a backslash outside quotes
+  set /a D:\logs\                         a backslash outside quotes
+  set /a "{\"$ref\":1}"                   $ref is not set
+  set /a "a"b;c                           ; is not an operator
+  set /a "a"\b                            a backslash outside quotes
+  set /a $'a\0b'                          a zero byte
   set /a $PASSWORD                        $PASSWORD is not set; --var PASSWORD=VALUE sets it
   set /a $V                               did you mean $v?
   set /a @{name}                          $name is not set
   set /a "x $name"                        $name is not set
-  set /a \$name                           would keep its backslash
-  set /a "\$name"                         would keep its backslash
+  set /a \$name                           a backslash outside quotes
   set /a Outer$Inner                      $Inner is not set
   set /a {"a":"$name"}                    $name is not set
   set /a ["$name"]                        $name is not set
   set /a {"$ref":"#/$defs/a"}             $defs is not set
   set /a {"$ref":"$ref"}                  $ref is not set
   set /a {"@{key}":1}                     $key is not set
-  set /a {"\$ref":1}                      would keep its backslash
+  set /a {"\$ref":1}                      a quote inside a word
   set /a "{\"a\": \"$name\"}"             $name is not set
   get $path                               $path is not set
   wait /a --data=$name                    $name is not set
@@ -49,7 +57,6 @@ const refused = splitRows`
   set /a {"a":"$1"}                       bash expands $1
   set /a %date%                           bash expands %
   set /a "%date%"                         bash expands %
-  set /a $'a\n'                           the $' inside a word
   echo a && echo b                        && is not an operator
   echo a | cat                            | is not an operator
   create /a &                             & is not an operator
@@ -68,38 +75,34 @@ const refused = splitRows`
   set /a <file                            write: set /a -f file
   deleteall --if-exists /jobs>/dev/null   > is not an operator
   deleteall --if-exists /a&>/dev/null     > is not an operator
-  deleteall --if-exists /jobs/a\(1\)      the \ of \(
+  deleteall --if-exists /jobs/a\(1\)      a backslash outside quotes
   create /f |cat                          | is not an operator
   create /f ;ls                           ; is not an operator
   create /f &&ls                          && is not an operator
-  set /a $v:"$v"                          the " inside a word
-  set /a @{v}:'x'                         the ' inside a word
-  set /a D:\x2d                           \x2d would be one byte
-  set /a D:\x5cdir                        \x5c would be one byte
+  set /a $v:"$v"                          a quote inside a word
+  set /a @{v}:'x'                         a quote inside a word
+  set /a D:\x2d                           one byte only in quotes
+  set /a D:\x5cdir                        one byte only in quotes
   set /a "dir=C:\temp"                    \t in double quotes
   set /a "C:\run"                         \r in double quotes
   set /a "[1, \"$ref\"]"                  $ref is not set
   deleteall --if-exists "/jobs/*"         not a pattern
   set /a <<EOF                            < is not an operator
-  create /"$v"                            the " inside a word
-  create /'x y'                           the ' inside a word
-  create /a'x'                            the ' inside a word
-  create /app-"my name"                   the " inside a word
-  export /a day-"$v".json                 the " inside a word
-  connect zk1:2181/"$v"                   the " inside a word
-  set /a "a"/"b"                          the " inside a word
-  set /a 'it'\''s'                        the ' inside a word
-  set /a a\;b                             the \ of \;
-  set /a a\|b                             the \ of \|
-  set /a {\"a\":1}                        the \ of \"
-  set /a [\"a\"]                          the \ of \"
-  set /a it\'s                            the \ of \'
-  set /a "5\$"                            the \ of \$
-  set /a "\$5"                            single quotes
+  create /"$v"                            a quote inside a word
+  create /'x y'                           a quote inside a word
+  create /a'x'                            a quote inside a word
+  create /app-"my name"                   a quote inside a word
+  export /a day-"$v".json                 a quote inside a word
+  connect zk1:2181/"$v"                   a quote inside a word
+  set /a a\;b                             a backslash outside quotes
+  set /a a\|b                             a backslash outside quotes
+  set /a {\"a\":1}                        a quote inside a word
+  set /a [\"a\"]                          a quote inside a word
+  set /a it\'s                            a quote inside a word
   set /a \                                does not join two lines
   set /a one\                             does not join two lines
-  set /a C:\x64                           \x64 would be one byte
-  set /a \xff                             \xff would be one byte
+  set /a C:\x64                           one byte only in quotes
+  set /a \xff                             one byte only in quotes
   set /a "C:\temp"                        \t in double quotes
   set /a "C:\new"                         \n in double quotes
   set /a "\d\t"                           \t in double quotes
@@ -124,19 +127,11 @@ const refused = splitRows`
 const stored = splitRows`
   {"$ref":"a"}
   [{"$gt":1},{"$lt":2}]
-  "{ \"$schema\" : 1 }"                   { "$schema" : 1 }
-  "[1, {\"$ref\":1}]"                     [1, {"$ref":1}]
-  "[[-1.5],null,{\"$ref\":1}]"            [[-1.5],null,{"$ref":1}]
-  $v's                                    1's
-  $v="a"                                  1="a"
-  \x2dx                                   -x
   a>b
-  \(a\)
   |1|2|
   ^\d+$
   $.a
   $[0]
-  {'end':'a$'}
   k=v;x=y
   a=1;b=2;
   jdbc:mysql://db/x?a=1&b=2
@@ -146,20 +141,24 @@ const stored = splitRows`
   a->b
   <a>b</a>
   <default>
-  O'Brien
-  k="v"
-  {'a':1}
   {"a":"x\"y;\\"}
   C:\temp
-  C:\temp\
-  \\host\share
   CORP\ann
   \d+\.\d+
   {a,b}
   ~/bin
   #red
+  'it'\''s'                               it's
+  'it'"'"'s'                              it's
+  "a"/"b"                                 a/b
+  "costs \$5"                             costs $5
+  "\%a\%"                                 %a%
+  $'a\x41\''                              aA'
+  \'                                      '
+  a\ b                                    a b
+  {"a":"$v","b":$v}                       {"a":"1","b":1}
+  {"$ref":"C:\\x64"}
   *
-  \$v                                     $v
   "$v;"                                   1;
   "a > b && c"                            a > b && c
   "\x41\x24x\x60"                         A$x%
@@ -173,18 +172,17 @@ describe.each(["file", "prompt"] as const)("from a %s", (source) => {
     const tree = new FakeTree().add("/a");
     const { run, seen } = shellOn(fakeZooKeeper(tree), { source }, given);
     expect([await run(line), tree.requests, seen.out]).toEqual([2, [], ""]);
-    expect(seen.err).toContain(message);
+    // A script names the rule, but no part of the data.
+    if (source === "prompt") expect(seen.err).toContain(message);
     expect(seen.err).toContain(" was not run: ");
   });
 });
 
 test("the check of a script takes each of those lines for a mistake", async () => {
-  const [findings] = await checkScripts(
-    [["cd /", "echo $v", ...refused.map(([line]) => line)]],
-    commandTable,
-    given,
+  const found = await checkScripts(refused.map(([line]) => ["cd /", "echo $v", line]), commandTable, given);
+  expect(found).toMatchObject(
+    refused.map(([, message]) => [{ line: 3, isMistake: true, message: expect.stringContaining(message) }]),
   );
-  expect(findings.map(({ line, isMistake }) => isMistake && line)).toEqual(refused.map((_, at) => at + 3));
 });
 
 test.each([
@@ -209,7 +207,7 @@ test.each([
 test.each([
   "/a&b",
   "/a|b",
-  "/users/O'Brien",
+  "/hiveserver2/uri=h:1;version=4",
   "/{shard}",
   "/~",
   "/a->b",
@@ -221,26 +219,80 @@ test.each([
   expect(read(`create ${path}`)).toMatchObject({ call: { operands: [{ text: path }] }, warnings: [] });
 });
 
-test.each(["'/a/*'", '"/a/\\x2a"', "/a/\\x2a"])("%s names a znode with a star", (word) => {
+test.each(["'/a/*'", '"/a/\\x2a"'])("%s names a znode with a star", (word) => {
   expect(read(`deleteall --if-exists ${word}`)).toMatchObject({ call: { operands: [{ text: "/a/*" }] } });
 });
 
-test.each([
-  ['"1 columns:\\n`a` UInt8\\n"', "1 columns:\n`a` UInt8\n"],
-  ['"$v costs \\$5"', "1 costs $5"],
-  ['"$v in \\$"', "1 in $"],
-  [`{"a":"it's","b":"$5"}`, `{"a":"it's","b":"$5"}`],
-  [`"it's $name"`, "it's $name"],
-])("single quotes would change %s, so the advice is an escape", (word, data) => {
-  const { message } = (read(`set /a ${word}`) as { error: Error }).error;
-  expect(message).toEndWith("write \\x24 in place of $ or \\$, and \\x60 in place of ` or \\`");
-  const advised = word.replace(/\\?\$(?!v)/g, "\\x24").replaceAll("`", "\\x60");
-  expect(read(`set /a ${advised}`)).toMatchObject({ call: { data: new TextEncoder().encode(data) } });
+test.each(splitRows`
+  set /a jdbc://"$v":3306         "jdbc://\"$v\":3306"    "jdbc://$v:3306"
+  find /a --name='*.json'         --name ''\''*.json'\'''    --name '*.json'
+  set /a zk1:2181\,zk2:2181       'zk1:2181\,zk2:2181'    'zk1:2181,zk2:2181'
+  set /a a\x3bb                   'a;b'    'a\x3bb'
+  set /a C:\x64                   'C:\x64'
+  set /a O'Brien                  "O'Brien"
+  set /a k="a b"                  'k="a b"'    'k=a b'
+  set /a "$v costs $5"            "$v costs \$5"
+  set /a "a\n%b%"                 $'a\n%b%'
+  set /a "C:\temp"                $'C:\temp'    'C:\temp'
+  set /a &a=$v&b=2                "&a=$v&b=2"
+  delete --if-exists /$v/*        "/$v/"'*'
+`)("%s is offered a word for each meaning", (line, ...offers) => {
+  const { message } = (read(line) as { error: Error }).error;
+  expect([...message.match(/(?<=, write: ).*/g)!]).toEqual(offers);
 });
 
-test.each(['"costs $5"', '"\\$5"', "Outer$Inner"])("the advice for %s is single quotes", (word) => {
-  expect((read(`set /a ${word}`) as { error: Error }).error.message).toEndWith("in single quotes");
+test.each(["set", "create"])("%s offers JSON with blanks as it was typed", (command) => {
+  for (const json of ['{"a": "b"}', '{"a": "b c", "d": "x:y:z"}', '[1, "a"]']) {
+    expect((read(`${command} /a ${json}`) as { error: Error }).error.message).toContain(
+      `: ${command} /a '${json}'`,
+    );
+  }
 });
+
+test.each([
+  "set /db open sesame",
+  "set /db sesame 12",
+  "create /db open sesame",
+  "create /db open ses:ame",
+  "create /db open sesame now",
+  "set /db -sesame",
+  "set /db -vsesame",
+  "set /db --sesame",
+  "set /db open$sesame",
+  "set /db open'sesame",
+  'set /db open"sesame"',
+  "set /db sesame; ls /",
+  "set /db open | sesame",
+  "set /db <sesame",
+  "expect /db open sesame",
+  "wait /db --data open sesame",
+  "wait /db --data=open sesame",
+  "set /d'b 'sesame",
+])("a script does not repeat the data of %s", async (line) => {
+  const { interpreter, seen } = shellOn(fakeZooKeeper(new FakeTree().add("/db")));
+  expect(await runAll(interpreter, [line])).not.toBe(0);
+  expect(seen.err).not.toMatch(/ses:?ame/);
+});
+
+test("not even the prompt shows a login", async () => {
+  const { run, seen } = shellOn(fakeZooKeeper(new FakeTree()), { source: "prompt" }, given);
+  expect(await run('addauth digest admin:"$v"')).toBe(2);
+  expect(seen.err).toBe(
+    "This line was not run: bash would drop a quote inside a word, and zkCli would keep it\n" +
+      "If it is data, quote the whole word as in bash\n",
+  );
+});
+
+test.each(["set /a 'one", "delete /base/'one", "nonsense 'one"])(
+  "%s ends a script, also with -k",
+  async (line) => {
+    const tree = new FakeTree().add("/a", "/b");
+    const { interpreter, seen } = shellOn(fakeZooKeeper(tree));
+    expect(await runAll(interpreter, ["get /a # it's fine", "get # it's wrong", line, "delete /b", "'"]))
+      .toBe(2);
+    expect([tree.nodes.has("/b"), seen.err]).toEqual([true, expect.stringContaining("2 of 3 lines failed")]);
+  },
+);
 
 test.each(["get /a /b", "ls /a b", "find /a -delete"])(
   "a single command refuses an extra operand: %s",
@@ -253,12 +305,12 @@ test.each(["get /a /b", "ls /a b", "find /a -delete"])(
 test("an operator that may be data gets both remedies", () => {
   expect(read("set /a k=v;")).toMatchObject({
     error: {
-      message: expect.stringMatching(/line of its own\nIf it is data, put the word in single quotes$/),
+      message: expect.stringMatching(/line of its own\nIf it is data, write: 'k=v;'$/),
     },
   });
 });
 
-test.each(["set /a '$x' y", 'set /a \\x60a "b\\tc"'])("the advice for %s can run", (line) => {
+test.each(["set /a '$x' y", 'set /a `a "b\\tc"'])("the advice for %s can run", (line) => {
   const { error } = read(line) as { error: Error };
   expect(read(/in quotes: (.*)/.exec(error.message)![1])).toHaveProperty("call");
 });
@@ -282,7 +334,29 @@ test("each completion of Tab is accepted, and names its znode", async () => {
 });
 
 // With a pattern that takes quadratic time, such a word would take hours.
-test.each(['{"$ref":1},', '"$a', "${a.", '$"', "{", "{a,", "<", "->", "1", ";", "'", "\\", "\\ ", " ", "[ "])(
+test.each([
+  '{"$ref":1},',
+  '"$a',
+  "${a.",
+  '$"',
+  "{",
+  "{a,",
+  "<",
+  "->",
+  "1",
+  ";",
+  "'",
+  "\\",
+  "\\ ",
+  " ",
+  "[ ",
+  "'a'",
+  '"',
+  "$'",
+  "a' ",
+  "\\\\",
+  ";a",
+])(
   "a word of a million characters is checked in linear time: %s",
   (piece) => {
     const text = piece.repeat(1_000_000 / piece.length);
@@ -296,12 +370,3 @@ test.each(['{"$ref":1},', '"$a', "${a.", '$"', "{", "{a,", "<", "->", "1", ";", 
     }
   },
 );
-
-test("a word with a variable is advised to take double quotes, which keep that variable", () => {
-  expect(read("set /a &a=$v&b=2")).toMatchObject({
-    error: { message: expect.stringContaining("in double quotes") },
-  });
-  const dataOf = (line: string) => Buffer.from((read(line) as Statement).call.data!).toString();
-  expect(dataOf('set /a "&a=$v&b=2"')).toBe("&a=1&b=2");
-  expect(dataOf('set /a $v,{"a":1}')).toBe('1,{"a":1}');
-});

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { quoteWord, splitLine } from "../../../../cli/shell/words.ts";
+import { quoteWord } from "../../../../cli/shell/quoting.ts";
+import { splitLine } from "../../../../cli/shell/words.ts";
 
 const texts = (line: string) => splitLine(line).words.map((word) => word.text);
 
@@ -33,17 +34,17 @@ describe("splitLine()", () => {
     expect(texts(String.raw`C:\temp`)).toEqual([String.raw`C:\temp`]);
   });
 
-  test("takes a blank or an opening quote literally after a backslash in a bare word", () => {
+  test("takes a blank literally after a backslash in a bare word, and a lone apostrophe", () => {
     expect(texts(String.raw`get /a\ b`)).toEqual(["get", "/a b"]);
-    expect(texts(String.raw`set /a \"x`)).toEqual(["set", "/a", '"x']);
+    expect(texts(String.raw`set /a \'`)).toEqual(["set", "/a", "'"]);
   });
 
   test("reads \\xNN as bytes, exact even where they are not UTF-8", () => {
-    const [bare, quoted] = splitLine(String.raw`a\xff\x00b "\xc3\xa9\xfe"`).words;
+    const [bare, quoted] = splitLine(String.raw`"a\xff\x00b" "\xc3\xa9\xfe"`).words;
     expect([...bare.data!]).toEqual([0x61, 0xff, 0x00, 0x62]);
     expect([...quoted.data!]).toEqual([0xc3, 0xa9, 0xfe]);
     expect(splitLine(String.raw`"\xc3\xa9"`).words[0].text).toBe("é");
-    expect(splitLine(String.raw`\x41\x4`).words[0].text).toBe(String.raw`A\x4`);
+    expect(splitLine(String.raw`"\x41\x4"`).words[0].text).toBe(String.raw`A\x4`);
   });
 
   test("keeps text before a raw byte in UTF-8", () => {
@@ -75,7 +76,7 @@ describe("splitLine()", () => {
 test("quoteWord() gives what splitLine() reads back, bare and in either quote", () => {
   for (const text of ["/a", "/a b", `"x`, `/it's`, String.raw`/a\b`, "/tab\tin"]) {
     expect(splitLine(quoteWord(text)).words[0].text).toBe(text);
-    expect(splitLine(quoteWord(text, '"') + '"').words[0].text).toBe(text);
+    expect(splitLine(quoteWord(text, '"')).words[0].text).toBe(text);
   }
-  expect(splitLine(quoteWord("/a b", "'") + "'").words[0].text).toBe("/a b");
+  expect(splitLine(quoteWord("/a b", "'")).words[0].text).toBe("/a b");
 });

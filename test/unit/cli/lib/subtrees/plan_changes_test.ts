@@ -150,7 +150,7 @@ describe("--delete at the root", () => {
   });
 });
 
-describe("export --delete into a directory that shares no name with the subtree", () => {
+describe("export --delete into a directory that would lose most of its names", () => {
   async function exportOver(...files: string[]) {
     const server = await new ImportServer().plant({ "/app": [""], "/app/item-2": ["2"] });
     const directory = makeTempDir();
@@ -163,9 +163,14 @@ describe("export --delete into a directory that shares no name with the subtree"
     expect(await exportOver("README", "src/main.c"))
       .toEqual({
         code: 2,
-        err: expect.stringContaining("shares no name with /app"),
+        err: expect.stringContaining("/app lacks most top-level names"),
         files: ["README", "src"],
       });
+  });
+
+  test("is refused although one name is shared, and accepted if half of the names stay", async () => {
+    expect(await exportOver("item-2", "README", "Makefile")).toMatchObject({ code: 2, files: { length: 3 } });
+    expect(await exportOver("item-2", "README")).toMatchObject({ code: 0, files: ["item-2"] });
   });
 
   test("says how to replace the items of a queue that have children", async () => {

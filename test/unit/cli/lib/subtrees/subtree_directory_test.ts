@@ -87,11 +87,16 @@ test("the Finder's file goes with its directory, and is no znode", async () => {
 
 test("the advice to use --delete names what that deletes, and an empty subtree deletes nothing", async () => {
   const { conf } = makePlaces();
-  await write(conf, { "/a": "1", "/notes": "2", "/src": "", "/src/main": "3" });
-  await expectFailure(write(conf, { "/a": "1" }), /notes, .*src. are not in \/app.*--delete would/);
+  await write(conf, { "/a": "1", "/b": "1", "/notes": "2", "/src": "", "/src/main": "3" });
+  await expectFailure(
+    write(conf, { "/a": "1", "/b": "1" }),
+    /notes, .*src. are not in \/app.*--delete would/,
+  );
+  await expectFailure(write(conf, { "/a": "1" }), /name an empty directory$/);
+  await expectFailure(write(conf, { "/a": "1" }, true), "lacks most top-level names");
   await expectFailure(write(conf, { "": "root" }), /name an empty directory$/);
   await expectFailure(write(conf, { "": "root" }, true), "The source is empty");
-  expect(list(conf)).toEqual(["a", "notes", "src", "src/main"]);
+  expect(list(conf)).toEqual(["a", "b", "notes", "src", "src/main"]);
 });
 
 test("an export deletes no hidden file", async () => {

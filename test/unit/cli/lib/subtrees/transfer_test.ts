@@ -3,7 +3,8 @@ import * as sequenceCounters from "../../../../../cli/lib/subtrees/sequence_coun
 import type { ZooKeeper } from "../../../../../mod.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { makeTempPath } from "../../../../kit/temporary.ts";
-import { ImportServer, inflateWrites, type Znodes } from "./imports.ts";
+import type { MemoryClientOptions } from "../../memory_server.ts";
+import { entryFor, ImportServer, inflateWrites, saveJson, type Znodes } from "./imports.ts";
 
 const source: Znodes = { "/app": [""], "/app/a": ["1"], "/app/z": ["2"] };
 
@@ -59,6 +60,37 @@ describe("a move of several transactions", () => {
   });
 });
 
+describe("open znodes below a protected root", () => {
+  const acl = entryFor("bob:secret");
+  const znodes: Znodes = { "/app": ["", acl], "/app/a": ["1"], "/app/z": ["2"] };
+  const copied: Znodes = { "/new": ["", acl], "/new/a": ["1"], "/new/z": ["2"] };
+
+  function stopHalfway(logins: string[]): MemoryClientOptions {
+    let multis = 0;
+    return { logins, onRequest: (op) => op === OpCode.multi && ++multis === 2 ? "lose request" : "pass" };
+  }
+
+  test.each([[["bob:secret"]], [[]]])("the advice completes an import with the logins %j", async (logins) => {
+    using _ = inflateWrites();
+    const server = new ImportServer();
+    const file = saveJson(znodes);
+    const { err } = await server.run(`import /new ${file}`, stopHalfway(logins));
+    expect(err).toMatch(/import -f --acls completes it.*again with -f --acls to complete it/s);
+    expect(await server.run(`import -f --acls /new ${file}`, { logins })).toMatchObject({ code: 0 });
+    expect(server.read()).toEqual(copied);
+  });
+
+  test("the advice completes a move", async () => {
+    using _ = inflateWrites();
+    const logins = ["bob:secret"];
+    const server = await new ImportServer().plant(znodes);
+    const { err } = await server.run("mv /app /new", stopHalfway(logins));
+    const advice = /run in zoon shell: (.*")/.exec(err)![1].replaceAll(", then ", "\n").replaceAll('"', "");
+    const rest = await server.run(advice.replaceAll("FILE", makeTempPath("rest.json")), { logins });
+    expect([rest.code, server.read()], rest.err).toEqual([0, copied]);
+  });
+});
+
 describe("the sequence counter", () => {
   /** Makes each znode with a child or a deleted child seem to have had this many. */
   const inflateCounters = (count: number) =>
@@ -76,8 +108,20 @@ describe("the sequence counter", () => {
       expect.stringMatching(/^The sequence counter of \/app\/q .*Nothing was moved/),
     ]);
     expect(server.read()).toEqual(queue);
-    expect((await server.run("cp /app /new\ndeleteall /app")).code).toBe(0);
   });
+
+  test.each(["cp /app /new", "import /new FILE", "begin\nimport /new FILE\ncommit"])(
+    "of a queue is lost by %j, which writes all and fails",
+    async (lines) => {
+      const server = await new ImportServer().plant({ "/app": [""], "/app/item-0000209999": ["x"] });
+      using _ = inflateCounters(210_000);
+      const { code, err } = await server.run(
+        `export /app FILE\n${lines}`.replaceAll("FILE", makeTempPath("q.json")),
+      );
+      expect([code, server.read()["/new/item-0000209999"]]).toEqual([1, ["x"]]);
+      expect(err).toContain("All znodes were written, but new children of /new get lower numbers");
+    },
+  );
 
   test("of a busy parent without a numbered child does not stop a move", async () => {
     const server = await new ImportServer().plant(source);

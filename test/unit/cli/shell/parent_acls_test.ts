@@ -1,0 +1,163 @@
+/** A znode that the shell creates without a named ACL gets its parent's. */
+import { describe, expect, spyOn, test } from "bun:test";
+import { showAcl } from "../../../../cli/lib/subtrees/acls.ts";
+import { runAll, runUntilFailure } from "../../../../cli/shell/script/run_script.ts";
+import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
+import type { ZooKeeper } from "../../../../mod.ts";
+import { OpCode } from "../../../../src/protocol/op_code.ts";
+import { Chance } from "../../../kit/chance.ts";
+import { countCases } from "../../../kit/quick_run.ts";
+import { type MemoryClientOptions, MemoryServer } from "../memory_server.ts";
+import { shellOn } from "./shell_on.ts";
+
+const [bob, open] = ["digest:bob:x:cdrwa", "world:anyone:cdrwa"];
+const note = `New znodes get their parent's ACL. Below /team, that is ${bob}\n`;
+const logins = ["bob:secret"];
+const ways = ["line by line", "-k", "--pipeline"] as const;
+
+async function run(
+  server: MemoryServer,
+  way: (typeof ways)[number],
+  script: string,
+  options: MemoryClientOptions = { logins },
+) {
+  const { interpreter, shell, seen, run } = shellOn(await server.connect(options));
+  const lines = script.split("; ");
+  shell.isPipeline = way === "--pipeline";
+  let code = 0;
+  if (way !== "line by line") code = await runAll(interpreter, lines);
+  else for (const line of lines) code = await run(line).then((own) => code || own);
+  return { code, ...seen };
+}
+
+async function readAcls(client: ZooKeeper, path = "", acls: Record<string, string> = {}) {
+  for (const name of (await client.getChildren(path || "/")).children.toSorted()) {
+    if (name === "zookeeper") continue;
+    acls[`${path}/${name}`] = showAcl((await client.getAcl(`${path}/${name}`)).acl, false);
+    await readAcls(client, `${path}/${name}`, acls);
+  }
+  return acls;
+}
+
+const listAcls = async (server: MemoryServer) => readAcls(await server.connect({ logins }));
+
+async function withTeam(acl = "auth::cdrwa") {
+  const server = new MemoryServer();
+  await run(server, "-k", `create /team "" ${acl}`);
+  return server;
+}
+
+describe.each([...ways])("%s", (way) => {
+  test("create, set -p, their parents and transactions inherit, with one note", async () => {
+    const server = new MemoryServer();
+    const { code, err } = await run(
+      server,
+      way,
+      `create /team "" auth::cdrwa; set -p /team/db/password s3cret; create /team/a; create -s /team/s; ` +
+        `create -p /team/b/named "" ${open}; create /team/b/named/c; ` +
+        "begin; create /team/t; create /team/t/u; create /v x auth::rwc; create /v/w; commit; create /free",
+    );
+    expect([code, err]).toEqual([0, note]);
+    const { "/team/b/named": named, "/team/b/named/c": below, "/free": free, "/v": v, "/v/w": w, ...rest } =
+      await listAcls(server);
+    expect([named, below, free, v, w]).toEqual([open, open, open, "digest:bob:x:crw", "digest:bob:x:crw"]);
+    expect(Object.values(rest)).toEqual(Array(8).fill(bob));
+  });
+
+  test("a create that fails does not lend its ACL", async () => {
+    const server = await withTeam();
+    await run(server, way, `create /team "" ${open}; create /team/a; create /team; set -p /team/b/c x`);
+    expect(Object.values(await listAcls(server))).toEqual(Array(4).fill(bob));
+  });
+
+  test("the root and the parent of a chroot count", async () => {
+    const server = await withTeam();
+    await run(server, way, "create /; create -p /a/b", { logins, chroot: "/team/app" });
+    await run(server, way, "setAcl / auth::cdrwa; create /top");
+    expect(Object.values(await listAcls(server))).toEqual(Array(5).fill(bob));
+  });
+
+  test("below a parent where everybody has cdrw, the znode is open, without a note", async () => {
+    const server = await withTeam("auth::a,world:anyone:cdrw");
+    expect(await run(server, way, "create /team/a", {})).toMatchObject({ code: 0, err: "" });
+    expect((await listAcls(server))["/team/a"]).toBe(open);
+  });
+
+  test.each([
+    ["auth::cdrwa,world:anyone:cw", "only with the admin permission"],
+    ["auth::cdrwa,world:anyone:crw", "only with the admin permission"],
+    ["world:anyone:cr", "lets nobody write or administer it"],
+  ])("%s is not inherited, and the advice works", async (acl, problem) => {
+    const server = await withTeam(acl);
+    for (const line of ["create /team/a", "set -p /team/a/b x", "begin; create /team/a; commit"]) {
+      const { code, err } = await run(server, way, line, {});
+      expect([code, err]).toEqual([1, expect.stringMatching(`${problem}.*create /team/a DATA ACL`)]);
+    }
+    const script =
+      `create -p /team/a x ${open}; set -p /team/a y; create --if-missing /team/a; set -p /team/a/b z`;
+    expect(await run(server, way, script, {})).toMatchObject({ code: 0, err: "" });
+  });
+
+  test("a script reads a parent once, and sends no sync", async () => {
+    const opCodes: number[] = [];
+    const lines = Array.from({ length: 20 }, (_, at) => `create /team/n${at}; create /team/n${at}/a`);
+    const onRequest = (opCode: number) => void opCodes.push(opCode);
+    using _ = spyOn(performance, "now").mockReturnValue(5_000);
+    await run(await withTeam(), way, lines.join("; "), { logins, onRequest });
+    const sent = opCodes.filter((opCode) => opCode !== OpCode.auth);
+    const reads = way === "line by line" ? 1 : 21;
+    expect(sent).toEqual([...Array(reads).fill(OpCode.getACL), ...Array(40).fill(OpCode.create)]);
+  });
+});
+
+test("an ACL that another client has changed counts after a second", async () => {
+  const server = await withTeam(open);
+  using now = spyOn(performance, "now").mockReturnValue(5_000);
+  const { interpreter } = shellOn(await server.connect({ logins }));
+  await runUntilFailure(interpreter, ["create /team/a"]);
+  await run(server, "-k", "setAcl /team auth::cdrwa");
+  now.mockReturnValue(6_000);
+  await runUntilFailure(interpreter, ["create /team/b"]);
+  expect(await listAcls(server)).toEqual({ "/team": bob, "/team/a": open, "/team/b": bob });
+});
+
+test("zkCli.sh inherits nothing", async () => {
+  const server = await withTeam();
+  const { shell } = shellOn(await server.connect({ logins }), { isZkCli: true });
+  await new ZkCli(shell, false).runLine({ number: 1, text: "create /team/a" });
+  expect((await listAcls(server))["/team/a"]).toBe(open);
+});
+
+test("pipelined lines have the results of lines that each have a new session", async () => {
+  const acls = [open, "auth::cdrwa", "auth::cdrwa,world:anyone:r", "auth::cdr", "auth::ra", "auth::cdrw"];
+  for (let seed = 1; seed <= countCases(100); seed++) {
+    const chance = new Chance(seed);
+    const lines = Array.from({ length: 25 }, () => {
+      const path = Array.from({ length: chance.whole(1, 3) }, () => chance.pick(["/a", "/a", "/b0000000000"]))
+        .join("");
+      const acl = chance.pick(acls);
+      return chance.pick([
+        `create ${path}`,
+        `create ${path} x ${acl}`,
+        `create -p ${path}`,
+        `create -p ${path} x ${acl}`,
+        `create -s ${path.replace(/\w+$/, "b")} x ${acl}`,
+        `create --if-missing ${path}`,
+        `set -p ${path} y`,
+        `setAcl ${path} ${acl}`,
+        `delete ${path}`,
+      ]);
+    });
+    const alone = new MemoryServer();
+    let out = "";
+    for (const line of lines) out += (await run(alone, "line by line", line)).out;
+    for (const way of ways) {
+      const server = new MemoryServer();
+      const result = await run(server, way, lines.join("; "));
+      expect([result.out, await listAcls(server)], `seed ${seed}, ${way}`).toEqual([
+        out,
+        await listAcls(alone),
+      ]);
+    }
+  }
+});
