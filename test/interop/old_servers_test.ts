@@ -66,6 +66,14 @@ describe.each(["apache", "keeper"] as const)("%s", (server) => {
     expect(out.trimEnd().split("\n")).toEqual(everydayLines.flatMap(([, printed]) => printed ?? []));
   });
 
+  test.each(["-f", "--pipeline -f"])("new znodes get their parent's ACL, with %s", async (flags) => {
+    const lines = ["addauth digest bob:secret", 'create /team "" auth::cdrwa', "set -p /team/db/password x"];
+    const rest = ["begin", "create /team/t", "commit", "getAcl /team/db/password", "getAcl /team/t"];
+    const script = writeFile("team.zk", [...lines, ...rest, "deleteall /team"].join("\n"));
+    const { code, out, err } = await run("shell", `${flags} ${script}`);
+    expect([code, out.match(/^'digest,'bob:/gm)?.length], err).toEqual([0, 2]);
+  });
+
   test("a subtree with many children is copied, compared and deleted", async () => {
     const creates = Array.from({ length: 1_500 }, (_, at) => `create -p /many/d${at % 100}/n${at} x`);
     const rest = ["cp /many /more", "export /more many.json", "import -f --if-different /many many.json"];
