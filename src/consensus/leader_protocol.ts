@@ -7,6 +7,7 @@ import type {
   LearnerIntroduction,
 } from "./leader_protocol_host.ts";
 import { EpochChoice } from "./epoch_choice.ts";
+import { LeaderAcks } from "./leader_acks.ts";
 import { LearnerConnections } from "./learner_connections.ts";
 import { LearnerProgress, type LinkId } from "./learner_progress.ts";
 import { QuorumCheck } from "./quorum_check.ts";
@@ -41,6 +42,9 @@ export class LeaderProtocol {
   readonly #options: LeaderProtocolOptions;
   readonly #effects: LeaderProtocolEffects;
   readonly #learners: LearnerConnections;
+  readonly #acks: LeaderAcks;
+  /** The followers that are a quorum with the leader alone. Cached, since each fsync and sync needs them. */
+  #sufficient: readonly LearnerProgress[] = [];
   /** Chooses the new epoch while the leader waits for learners to connect (W1). */
   readonly #choice: EpochChoice;
   /** The voters that have acked the epoch (W2) and NEWLEADER (W3). */
@@ -75,10 +79,12 @@ export class LeaderProtocol {
     this.#dueMs = options.nowMs + this.#initMs;
     this.#pingMs = options.nowMs + options.tickMs / 2;
     this.#learners = new LearnerConnections(options, (learner) => this.#isVoter(learner));
+    this.#acks = new LeaderAcks(effects);
     this.check = new QuorumCheck({
       followers: () => this.#followers,
       ping: (follower) => this.#ping(follower),
       isQuorumWith: (followers) => !this.#isOver && this.#isQuorum(collectServerIds(followers)),
+      sufficientFollowers: () => this.#sufficient,
       confirmed: (round) => effects.confirmed(round),
     });
   }
@@ -110,6 +116,11 @@ export class LeaderProtocol {
   /** True once a quorum has connected, even if some of its servers have since disconnected. */
   get wasReached(): boolean {
     return this.#phase !== "epoch";
+  }
+
+  /** See {@link LeaderAcks.highestTold}. */
+  get highestTold(): Zxid {
+    return this.#acks.highestTold;
   }
 
   learners(): Iterable<LearnerProgress> {
@@ -147,6 +158,7 @@ export class LeaderProtocol {
     for (const learner of this.#learners.all()) {
       if (learner.phase !== "hello") learner.isMember = this.#options.isMember(learner.serverId);
     }
+    this.#findSufficientFollowers();
   }
 
   onConnected(link: LinkId, nowMs: number): LearnerProgress {
@@ -191,6 +203,7 @@ export class LeaderProtocol {
     learner.serverId = serverId;
     learner.isObserver = info.isObserver;
     learner.isApache = info.isApache;
+    learner.takesLeaderAcks = info.takesLeaderAcks;
     learner.isMember = isMember;
     learner.phase = "waitEpoch";
     if (this.#phase === "epoch") return this.#onAcceptedEpoch(learner, acceptedEpoch, nowMs);
@@ -227,11 +240,18 @@ export class LeaderProtocol {
   /**
    * ACKEPOCH. `currentEpoch` is -1 if the learner had accepted the epoch before; such an ack does not count.
    */
-  onAckEpoch(learner: LearnerProgress, zxid: Zxid, currentEpoch: number, nowMs: number): void {
+  onAckEpoch(
+    learner: LearnerProgress,
+    zxid: Zxid,
+    currentEpoch: number,
+    nowMs: number,
+    durableZxid: Zxid | null = null,
+  ): void {
     if (this.#isOver) return;
     if (learner.phase !== "ackEpoch") return this.#drop(learner, "it sent ACKEPOCH in the wrong phase");
     if (currentEpoch < -1) return this.#drop(learner, `it acked with the impossible epoch ${currentEpoch}`);
     learner.zxid = zxid;
+    learner.durableZxid = durableZxid;
     if (this.#phase === "history" && currentEpoch !== -1) {
       if (this.#isAhead(zxid, currentEpoch)) return this.#onLearnerAhead(learner, currentEpoch);
       if (!learner.isObserver) this.#accepted.add(learner.serverId);
@@ -277,6 +297,23 @@ export class LeaderProtocol {
     if (this.#phase === "broadcast") this.#sendUpToDate(learner, nowMs);
     else this.#maybeEstablish(nowMs);
     this.#resumeWaitingLearners(learner);
+  }
+
+  /** The leader's own disk has the txns up to `zxid`, which is not committed yet. */
+  onDurable(zxid: Zxid): void {
+    // A follower must not reply to a reconfiguration before the new membership is in force.
+    if (this.#quorums.length === 1) this.#acks.tell(this.#sufficient, zxid);
+  }
+
+  /**
+   * A queued follower waits for txns to be committed, and the quorum may need its own ack of them.
+   *
+   * @returns The newest txn that its ACKEPOCH acks; -1 for none.
+   */
+  findQueuedAck(learner: LearnerProgress): Zxid {
+    if (learner.phase !== "queued" || learner.isObserver) return -1;
+    if (learner.isApache) return learner.zxid;
+    return learner.durableZxid === null ? -1 : this.#acks.findOwnCommit(learner);
   }
 
   /** A learner answered a PING. */
@@ -433,6 +470,12 @@ export class LeaderProtocol {
     return this.#learners.all().filter((one) => one.phase === "broadcast" && this.#isVoter(one));
   }
 
+  #findSufficientFollowers(): void {
+    this.#sufficient = this.#followers.filter((one) =>
+      !this.#isOver && this.#isQuorum(new Set([one.serverId]))
+    );
+  }
+
   #isVoter(learner: LearnerProgress): boolean {
     return !learner.isObserver && votesInAny(this.#quorums, learner.serverId);
   }
@@ -498,6 +541,7 @@ export class LeaderProtocol {
     // Reset the timeout: the learner was sent nothing to answer while it waited for the others.
     this.onHeard(learner, nowMs);
     learner.phase = "broadcast";
+    this.#findSufficientFollowers();
     this.#effects.sendUpToDate(learner);
     this.check.onFollower(learner);
   }
@@ -508,7 +552,14 @@ export class LeaderProtocol {
    */
   #maybeSynchronize(learner: LearnerProgress, nowMs = -Infinity): void {
     if (learner.phase !== "waitSync" && learner.phase !== "queued") return;
-    const isItsTurn = !this.#mustDelaySync(learner) && this.#learners.tryReserveSyncSlot(learner, nowMs);
+    // TRUNC or SNAP would take a txn from the learner that its clients may have seen.
+    const ownCommit = this.#acks.findOwnCommit(learner);
+    const mayBeAhead = this.#options.isUnapplied(ownCommit);
+    if (mayBeAhead && learner.phase === "waitSync" && learner.durableZxid === null) {
+      this.#effects.explainWait(learner, ownCommit);
+    }
+    const isItsTurn = !mayBeAhead && !this.#mustDelaySync(learner) &&
+      this.#learners.tryReserveSyncSlot(learner, nowMs);
     learner.phase = isItsTurn ? "syncing" : "queued";
     assert(
       this.#phase === "newLeader" || this.#phase === "broadcast",
@@ -581,11 +632,14 @@ export class LeaderProtocol {
     if (learner.phase === "broadcast" && this.#isVoter(learner)) {
       this.#leftMs.set(learner.serverId, learner.heardMs);
     }
-    return this.#learners.remove(learner);
+    const wasConnected = this.#learners.remove(learner);
+    this.#findSufficientFollowers();
+    return wasConnected;
   }
 
   #stepDown(reason: string): void {
     this.#isOver = true;
+    this.#findSufficientFollowers();
     this.#dueMs = Infinity;
     this.#pingMs = Infinity;
     this.#effects.stepDown(reason);

@@ -41,6 +41,7 @@ export interface LearnerIntroduction {
   readonly serverId: ServerId;
   readonly isObserver: boolean;
   readonly isApache: boolean;
+  readonly takesLeaderAcks: boolean;
   readonly acceptedEpoch: number;
   readonly configVersion: Zxid;
   /** True if the learner would lose an election against this leader. */
@@ -76,6 +77,9 @@ export interface LeaderProtocolEffects {
    * Sends PING. A learner that gets none for syncLimit leaves, so those that wait for UPTODATE get it, too.
    */
   ping(learner: LearnerProgress): void;
+  sendLeaderAck(follower: LearnerProgress, zxid: Zxid): void;
+  /** A learner waits until `zxid` is committed, and its own ack cannot help with that. */
+  explainWait(learner: LearnerProgress, zxid: Zxid): void;
   /** A quorum was still following this leader when this round of `QuorumCheck` started. */
   confirmed(round: number): void;
   /** Ends a learner's connection. */

@@ -20,6 +20,10 @@ export class LearnerProgress {
   isObserver = false;
   /** True if the first packet lacks Zoon's fields. docs/internals/wire.md covers such learners. */
   isApache = false;
+  /** True if the learner understands LEADERACK. */
+  takesLeaderAcks = false;
+  /** Number of its clients' session moves that have a move mark and no answer yet. */
+  unansweredMoves = 0;
   /**
    * True if the follower has sent SICK. It then limits its own queue, and applies txns without waiting for
    * its disk.
@@ -52,6 +56,8 @@ export class LearnerProgress {
   isMember = false;
   /** Newest zxid in the learner's log when it connected. */
   zxid: Zxid = 0;
+  /** Newest zxid that it had fsynced by then; null if its ACKEPOCH names none. */
+  durableZxid: Zxid | null = null;
   /** When the learner's last packet arrived, monotonic ms. */
   heardMs: number;
   /** The timeout in the learner's last heartbeat; Infinity if there is none. */

@@ -72,7 +72,8 @@ export interface ToldData {
 export interface LearnerSyncEffects {
   /** Writes the accepted epoch. @throws {DiskError} */
   acceptEpoch(epoch: number): void;
-  sendAckEpoch(zxid: Zxid, currentEpoch: number): void;
+  /** @param hasData True to also name the newest fsynced txn, as of the time at which the packet is sent. */
+  sendAckEpoch(zxid: Zxid, currentEpoch: number, hasData: boolean): void;
   /**
    * Cuts off the log after `zxid` and loads the tree again. The host passes on no packet until it has called
    * `then`, with false if the disk does not have that state.
@@ -114,7 +115,7 @@ export interface LearnerProtocolEffects {
   serve(epoch: number, committedZxid: Zxid): void;
   /** Called for each proposal. The host logs it, and acks it once it is durable. */
   onProposal(entry: LoggedEntry): void;
-  /** The oldest outstanding proposal is committed. */
+  /** The oldest uncommitted proposal is committed. */
   onCommit(zxid: Zxid): void;
   /** Called on an observer for each committed txn. */
   onInform(entry: LoggedEntry): void;
@@ -135,8 +136,8 @@ export interface LearnerProtocolEffects {
    * Called when the leader answers the oldest RENEW. `ending` holds the sessions that the leader is ending.
    */
   onRenewed(ending: ReadonlySet<bigint>): void;
-  /** The oldest pending `sync` is done. */
-  onSynced(): void;
+  /** The oldest pending `sync` is done once the tree has `zxid`, and all txns that are committed by now. */
+  onSynced(zxid: Zxid): void;
   /** Called when bulk writes have to wait for a slow follower, and when they may resume. */
   onBacklog(isFull: boolean): void;
   /** HEARTBEAT: the leader will not be silent for longer than this. */
@@ -183,8 +184,13 @@ export class LearnerProtocol {
    */
   #proposed: LoggedEntry[] = [];
   #committed = 0;
-  /** In broadcast: zxids of uncommitted proposals, oldest first. */
+  /** In broadcast: zxids of the proposals without a COMMIT, oldest first. */
   readonly #outstanding = new Deque<Zxid>(1024);
+  /** Number of those that this server has committed by itself: see leader_acks.ts. */
+  #ownCommits = 0;
+  /** The newest txn on this server's disk, and on the leader's by its last LEADERACK. */
+  #durable: Zxid = -1;
+  #leaderDurable: Zxid = -1;
 
   constructor(options: LearnerProtocolOptions, effects: LearnerProtocolEffects, sync: LearnerSyncEffects) {
     this.#options = options;
@@ -227,6 +233,12 @@ export class LearnerProtocol {
   onSnapshot(): void {
     if (this.#phase !== "snapshot") return;
     this.#phase = "catchUp";
+  }
+
+  /** This server's disk has the txns up to `zxid`, and their ack is sent. */
+  onAcked(zxid: Zxid): void {
+    this.#durable = zxid;
+    if (this.#phase === "broadcast") this.#commitOnBothDisks();
   }
 
   /** The leader sent a packet. @throws {JuteError} If its data cannot be decoded. */
@@ -287,7 +299,9 @@ export class LearnerProtocol {
     const noZxid = hasVouched ? 0 : -1;
     // This server's epoch refers to data that it has lost, and may be later than the leader's.
     const dataEpoch = wantsSnapshot ? 0 : currentEpoch;
-    this.#sync.sendAckEpoch(wantsSnapshot ? noZxid : lastZxid, isAck ? dataEpoch : -1);
+    // A server with an empty disk cannot know which txns it once had, and may have committed.
+    const hasData = dataEpoch > 0;
+    this.#sync.sendAckEpoch(wantsSnapshot ? noZxid : lastZxid, isAck ? dataEpoch : -1, hasData);
   }
 
   #acceptEpoch(): void {
@@ -471,6 +485,12 @@ export class LearnerProtocol {
         return this.#onProposal(packet);
       case PacketType.commit:
         return this.#commit(zxid);
+      case PacketType.leaderAck:
+        if (zxid > this.#lastProposed) {
+          return this.#leave(`it acked 0x${zxidToHex(zxid)}, which it has not proposed`);
+        }
+        this.#leaderDurable = zxid;
+        return this.#commitOnBothDisks();
       case PacketType.commitAndActivate: {
         const due = this.#outstanding.peek();
         if (due !== zxid) return this.#leaveOnUnexpectedCommit(zxid, due);
@@ -494,7 +514,7 @@ export class LearnerProtocol {
         return this.#effects.onRenewed(ending);
       }
       case PacketType.sync:
-        return this.#effects.onSynced();
+        return this.#effects.onSynced(zxid);
       case PacketType.backlog:
         return this.#effects.onBacklog(zxid === 1);
       case PacketType.handOver:
@@ -526,7 +546,16 @@ export class LearnerProtocol {
     const due = this.#outstanding.peek();
     if (due !== zxid) return this.#leaveOnUnexpectedCommit(zxid, due);
     this.#outstanding.shift();
-    this.#effects.onCommit(zxid);
+    if (this.#ownCommits > 0) this.#ownCommits--;
+    else this.#effects.onCommit(zxid);
+  }
+
+  /** A leader sends LEADERACK only to a follower with which it is a quorum. */
+  #commitOnBothDisks(): void {
+    const upTo = Math.min(this.#durable, this.#leaderDurable);
+    while (this.#ownCommits < this.#outstanding.length && this.#outstanding.at(this.#ownCommits)! <= upTo) {
+      this.#effects.onCommit(this.#outstanding.at(this.#ownCommits++)!);
+    }
   }
 
   /**
@@ -590,6 +619,7 @@ const forFollowers: ReadonlySet<number> = new Set([
   PacketType.proposal,
   PacketType.commit,
   PacketType.commitAndActivate,
+  PacketType.leaderAck,
 ]);
 /** Packets that only observers get in broadcast. */
 const forObservers: ReadonlySet<number> = new Set([PacketType.inform, PacketType.informAndActivate]);

@@ -7,6 +7,8 @@ export interface QuorumCheckHost {
   ping(follower: LearnerProgress): void;
   /** True if the leader and these followers form a quorum. */
   isQuorumWith(followers: Iterable<LearnerProgress>): boolean;
+  /** Those of {@link followers} that are a quorum with the leader alone. */
+  sufficientFollowers(): readonly LearnerProgress[];
   confirmed(round: number): void;
 }
 
@@ -34,15 +36,21 @@ export class QuorumCheck {
   }
 
   /**
+   * True if a request of this learner needs no round. The learner evidently followed when it asked, and it is
+   * a quorum with the leader.
+   */
+  isConfirmedBy(asker: LearnerProgress | undefined): boolean {
+    return asker !== undefined && this.#host.sufficientFollowers().includes(asker);
+  }
+
+  /**
    * Runs `answer` after a round that starts from now on.
    *
-   * @param asker The learner that asks. It evidently follows, so it needs no round if it makes a quorum with
-   *   the leader.
+   * @param asker The learner that asks: see {@link isConfirmedBy}.
    * @returns False if too many wait already; then `answer` is dropped.
    */
   whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean {
-    const askers = [...this.#host.followers()].filter((follower) => follower === asker);
-    if (askers.length > 0 && this.#host.isQuorumWith(askers)) {
+    if (this.isConfirmedBy(asker)) {
       answer();
       return true;
     }

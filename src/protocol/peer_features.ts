@@ -19,6 +19,8 @@ export const LearnerFeature = {
   earlyHeartbeats: 32,
   /** The learner accepts the answer to REVALIDATE before the move mark is committed. */
   earlyMoves: 64,
+  /** The learner understands LEADERACK, and a SYNC that names the txn to wait for. */
+  leaderAcks: 128,
 } as const;
 
 /** Feature bits that a leader sends in LEADERINFO. */

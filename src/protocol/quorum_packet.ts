@@ -60,6 +60,8 @@ export const PacketType = {
   renew: 903,
   /** Sent by a learner: 1 means that it is sick and should not lead, 0 that it is healthy again. */
   sick: 904,
+  /** The newest txn on the leader's own disk: see consensus/leader_acks.ts. */
+  leaderAck: 905,
 } as const;
 
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];

@@ -183,6 +183,9 @@ export class HubBench {
       learners: voters.length === 1 ? null : {
         broadcast: { onProposed: () => {}, checkBacklog: () => {}, onCommitted: () => {} },
         committedLog: new CommittedLog(0, 0),
+        highestTold: -1,
+        onDurable: () => {},
+        isConfirmedBy: () => false,
         confirmAfterPause: () => {},
         whenConfirmed: () => this.mayWait,
         confirm: () => {

@@ -58,6 +58,7 @@ export function becomeLearner(
     metrics,
     logger: silentLogger,
     hub,
+    onAcked() {},
     ...options,
   });
   hub.clients.clear();
@@ -189,7 +190,7 @@ export class LearnerBench {
       return;
     }
     if (code === OpCode.sync) {
-      if (this.answersSyncs) this.#requests.push(() => this.#role.onSynced());
+      if (this.answersSyncs) this.#requests.push(() => this.#role.onSynced(0));
       return;
     }
     const body = packet.bytes.slice(data.position, data.end);

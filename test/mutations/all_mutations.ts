@@ -9,6 +9,7 @@ import { io } from "./io.ts";
 import { knownBugs } from "./known_bugs.ts";
 import { limits } from "./limits.ts";
 import type { Mutation } from "./mutation.ts";
+import { oneRoundTrip } from "./one_round_trip.ts";
 import { outages } from "./outages.ts";
 import { permissions } from "./permissions.ts";
 import { pipelining } from "./pipelining.ts";
@@ -22,6 +23,7 @@ import { targets } from "./targets.ts";
 /** By area. */
 export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   consensus,
+  "one round trip": oneRoundTrip,
   "known bugs": knownBugs,
   storage,
   io,

@@ -136,14 +136,14 @@ export const consensus: readonly Mutation[] = [
   {
     bug: "a sync at the leader misses txns that are committed and not applied",
     file: "src/replication/leader/leader_role.ts",
-    from: "Math.max(this.lastCommitted, moveZxid),",
-    to: "moveZxid,",
+    from: "Math.max(this.lastCommitted, learners.highestTold, moveZxid),",
+    to: "Math.max(learners.highestTold, moveZxid),",
     noticedBy: ["test/unit/replication/leader_role_test.ts"],
   },
   {
     bug: "a learner answers a sync without the txns that its disk has refused",
     file: "src/replication/learner/learner_role.ts",
-    from: "      if (next.after >= this.#refusedFrom) return;\n",
+    from: " || next.after >= this.#refusedFrom",
     to: "",
     noticedBy: ["test/unit/replication/learner_role_test.ts"],
   },

@@ -57,7 +57,7 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a leader renews a follower's leases although the two are no quorum",
     file: "src/consensus/quorum_check.ts",
-    from: " && this.#host.isQuorumWith(askers)",
+    from: " && this.#host.sufficientFollowers().includes(asker)",
     to: "",
     noticedBy: ["two-of-five-cut-off"],
   },

@@ -77,6 +77,14 @@ export class DiskDamage {
     }).join(", ");
   }
 
+  /** Stops a server and empties its disk, if a whole copy is left. @returns False if it did not. */
+  empty(server: SimServer): boolean {
+    const isSafe = !this.#unseen.has(server.id) && this.#isWholeWithout([server]) &&
+      this.#isEpochKnownWithout(server);
+    if (isSafe) this.#damage(server, ["loses all files"]);
+    return isSafe;
+  }
+
   /**
    * @returns True if a damaged server had txns after `zxid`. It cannot know that none of them was committed.
    */

@@ -47,6 +47,8 @@ export class Faults {
   readonly #lateWrites: (() => void)[] = [];
   /** The one machine of the run that has faulty memory. */
   #withBadMemory: SimServer | undefined;
+  /** True if the next follower that gets a proposal loses its ack. */
+  #losesNextAck = false;
   #isOver = false;
 
   /** @param tell Called with a text for each fault. */
@@ -82,6 +84,7 @@ export class Faults {
     this.#isOver = true;
     this.#crashesInSync.clear();
     this.#formerLeader = null;
+    this.#losesNextAck = false;
     const { network, servers, clientProcesses } = this.#ensemble;
     network.settings.ghostChance = 0;
     network.settings.noNameChance = 0;
@@ -211,6 +214,9 @@ export class Faults {
           if (this.#chance.happens(0.3)) this.#lasting(deliver);
           else this.#lateWrites.push(deliver);
         });
+      case "lostAck":
+        this.#losesNextAck = true;
+        return;
       case "resetQuorumLink": {
         const links = this.#ensemble.quorumLinks();
         if (links.length > 0) this.#ensemble.network.reset(this.#chance.pick(links));
@@ -254,11 +260,42 @@ export class Faults {
 
   #onTrace(server: SimServer, event: TraceEvent): void {
     if (event.kind === "state" && event.state === "LEADING") this.#onElected(server);
-    if (event.kind !== "receive" || event.packet !== "LEADERINFO") return;
+    if (event.kind !== "receive") return;
+    if (event.packet === "PROPOSAL" && this.#losesNextAck && server.isServing) {
+      this.#loseAck(server, this.#ensemble.server(event.peer));
+    }
+    if (event.packet !== "LEADERINFO") return;
     const calls = this.#crashesInSync.get(server);
     if (calls === undefined) return;
     this.#crashesInSync.delete(server);
     server.callsUntilPowerCut = calls;
+  }
+
+  /**
+   * The leader does not hear the follower's ack, and the other disks are slow. So the follower may commit
+   * alone. Then it returns: after a reset of its link, or after a restart with or without its data.
+   */
+  #loseAck(follower: SimServer, leader: SimServer): void {
+    const { network, nowMs, scheduler, servers } = this.#ensemble;
+    const { syncMs, latencyMs, jitterMs, faults } = this.#parameters;
+    this.#losesNextAck = false;
+    network.cut(follower.host, leader.host);
+    const untilMs = nowMs + this.#chance.between(0, slowDiskMsMax);
+    for (const server of servers) {
+      if (server !== follower && server !== leader) server.diskTimes.slowed = { byMs: Infinity, untilMs };
+    }
+    scheduler.after(this.#chance.between(1, 10) * (syncMs + latencyMs + jitterMs), () => {
+      if (this.#isOver) return;
+      for (const endpoint of this.#ensemble.quorumLinks([follower, leader])) network.reset(endpoint);
+      network.heal(follower.host, leader.host);
+      const how = this.#chance.pick(["reset", "restart", "empty"]);
+      if (how === "reset") return;
+      // Other runs have faults that do not go with lost data: see `drawParameters`.
+      const isEmptied = how === "empty" && faults.damageDisk > 0 && this.#damage.empty(follower);
+      if (isEmptied) this.#tell(`disk of server ${follower.id} loses all files`);
+      else follower.kill();
+      follower.start();
+    });
   }
 
   #lasting(end: () => void): void {

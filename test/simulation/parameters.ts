@@ -40,6 +40,7 @@ export const faultKinds = [
   "crowd",
   "badMemory",
   "deleteFiles",
+  "lostAck",
 ] as const;
 
 /** One of {@link faultKinds}. */
@@ -62,6 +63,7 @@ const specialKinds: ReadonlySet<FaultKind> = new Set([
   "crowd",
   "badMemory",
   "deleteFiles",
+  "lostAck",
 ]);
 
 /** How often each kind happens in a run in which nothing fails. */
@@ -264,6 +266,7 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   faults.badMemory = chance.happens(0.15) ? chance.pick([15, 60]) : 0;
   // With both, a server could lose the very files that show the other loss.
   if (faults.damageDisk === 0) faults.deleteFiles = chance.pick([0, 0, 20, 80]);
+  faults.lostAck = chance.pick([0, 30, 100]);
   return {
     ...drawn,
     restsAtHealing,

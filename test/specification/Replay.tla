@@ -4,12 +4,13 @@
   specification allows in the state which the earlier events led to. The module Events has the runs. Names from the
   specification mean what they mean there; i is the server that an event happens to, j the other one.
 
-  Five kinds of steps are written here instead, because the simulated servers do more than the specified ones:
+  Six kinds of steps are written here instead, because the simulated servers do more than the specified ones:
   - The election is one step. Its messages differ on purpose, and only its result matters for what follows.
   - A server leaves its role alone. The specification lets a leader and all its followers leave at once.
   - A server restarts with what its disk has: everything that was fsynced, and perhaps more.
   - A follower can connect again before its leader knows that the earlier connection is dead.
   - A leader goes on proposing while it sends a snapshot, and sends NEWLEADER after those proposals.
+  - A follower commits a txn by itself, if the leader's disk and its own have it and are a quorum.
 *)
 EXTENDS ZkV3_7_0, Events
 
@@ -124,10 +125,11 @@ IsAhead(i, j) ==
                       [currentEpoch |-> currentEpoch[i], lastZxid |-> lastProcessed[i].zxid])
 
 \* The ack of a server that stood back, or has no data, does not count if the server has not voted for this
-\* leader.
+\* leader. If the leader has left since its LEADERINFO, the specified ack has gone with it.
 AckEpoch(i, j, epoch) ==
   LET last == Len(msgs[i][j]) IN
-  IF epoch = -1
+  IF last = 0 THEN ~IsMyLearner(j, i) /\ Same
+  ELSE IF epoch = -1
   THEN /\ msgs' = [msgs EXCEPT ![i][j][last].mepoch = -1]
        /\ UNCHANGED <<serverVars, currentVote, leaderVars, followerVars, verifyVars, unused>>
   ELSE msgs[i][j][last].mepoch = epoch /\ Same
@@ -178,6 +180,25 @@ Commit(i, zxid) ==
   /\ \/ \E j \in Server: LeaderProcessACK(i, j) /\ ZxidEqual(lastCommitted'[i].zxid, zxid) /\ UNCHANGED early
      \/ CommitWithEarlyAcks(i, zxid)
 
+\* The follower commits its next txn. The leader's COMMIT of that txn follows, and changes nothing.
+OwnCommit(i, j, zxid) ==
+  LET place == lastCommitted[i].index + 1
+      last == [index |-> place, zxid |-> zxid]
+  IN
+  /\ IsFollower(i) /\ IsMyLeader(i, j) /\ zabState[i] = BROADCAST
+  /\ place <= Len(history[i]) /\ ZxidEqual(history[i][place].zxid, zxid)
+  /\ zxid[1] = currentEpoch[i]
+  /\ IsQuorum({i, j}) /\ \A s \in {i, j}: Has(s, zxid) /\ UpTo(zxid, durable[s])
+  /\ lastCommitted' = [lastCommitted EXCEPT ![i] = last]
+  /\ lastProcessed' = [lastProcessed EXCEPT ![i] = last]
+  /\ UNCHANGED <<state, currentEpoch, zabState, acceptedEpoch, history, lastSnapshot, initialHistory, currentVote,
+                 leaderVars, followerVars, verifyVars, msgs, unused>>
+
+LateCommit(i, j, zxid) ==
+  /\ PendingCOMMIT(i, j) /\ IsNext(i, j, zxid) /\ UpTo(zxid, lastCommitted[i].zxid)
+  /\ Discard(j, i)
+  /\ UNCHANGED <<serverVars, currentVote, leaderVars, followerVars, verifyVars, unused>>
+
 \* An ack that commits nothing changes only the specification's books, so it has no event.
 IsQuietAck(i, j) ==
   /\ IsLeader(i) /\ PendingACK(i, j) /\ IsMyLearner(i, j)
@@ -215,6 +236,8 @@ Step(event) ==
                                                ELSE FollowerProcessPROPOSAL(i, j) /\ IsNext(i, j, zxid)
                      [] is = "COMMIT"       -> IF UpTo(zxid, lastCommitted[i].zxid) THEN Same
                                                ELSE FollowerProcessCOMMIT(i, j) /\ ZxidEqual(lastCommitted'[i].zxid, zxid)
+                     [] is = "own commit"   -> OwnCommit(i, j, zxid)
+                     [] is = "late COMMIT"  -> LateCommit(i, j, zxid)
                      [] OTHER -> Same /\
                         CASE is = "fsynced" -> TRUE
                           [] is = "applied" -> UpTo(zxid, lastCommitted[i].zxid)
@@ -227,7 +250,7 @@ Step(event) ==
                                \* Only a leader that has no quorum yet counts this ack.
                                /\ zabState[j] = SYNCHRONIZATION => UpTo(LastCommitted(i).zxid, durable[i])
                           [] is = "send LEADERINFO" -> IsSent(i, j, LEADERINFO, zxid)
-                          [] is = "send ACKEPOCH" -> IsSent(i, j, ACKEPOCH, zxid)
+                          [] is = "send ACKEPOCH" -> IsSent(i, j, ACKEPOCH, zxid) \/ ~IsMyLearner(j, i)
                           [] is = "send UPTODATE" -> IsSent(i, j, UPTODATE, <<0, 0>>)
                           [] is = "send PROPOSAL" -> IsSent(i, j, PROPOSAL, zxid)
                           [] is = "send COMMIT" -> IsSent(i, j, COMMIT, zxid)

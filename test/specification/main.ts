@@ -70,6 +70,7 @@ const specifiedFaults: readonly FaultKind[] = [
   "blackout",
   "crashInCall",
   "stop",
+  "lostAck",
 ];
 /** Runs that TLC gets at once. It takes seconds to start, and keeps all their states in memory. */
 const batchRuns = 10;

@@ -82,6 +82,9 @@ export class SpecifiedEvents implements EnsembleListener {
   /** By server: the epoch of its last LEADERINFO, and the epoch that it has accepted. */
   readonly #offered = new Map<number, number>();
   readonly #accepted = new Map<number, number>();
+  /** By follower: its last COMMIT, and the newest txn that it has committed by itself. */
+  readonly #receivedCommits = new Map<number, number>();
+  readonly #ownCommits = new Map<number, number>();
   #isOver = false;
 
   /** @param voters Servers 1 to this one are voters. */
@@ -123,7 +126,7 @@ export class SpecifiedEvents implements EnsembleListener {
         return;
       case "commit":
         if (phase === "leading") this.#add("committed", id, event.zxid);
-        else if (phase === "up to date") this.#add("COMMIT", id, event.zxid, this.#leaders.get(id));
+        else if (phase === "up to date") this.#onFollowerCommit(id, event.zxid);
         return;
       case "apply":
         if (phase === "up to date") this.#add("applied", id, event.zxid, this.#leaders.get(id));
@@ -148,6 +151,12 @@ export class SpecifiedEvents implements EnsembleListener {
     else this.events.push({ is, server, peer, zxid, atMs: this.#nowMs() });
   }
 
+  #onFollowerCommit(follower: number, zxid: number): void {
+    const isOwn = zxid > (this.#receivedCommits.get(follower) ?? 0);
+    if (isOwn) this.#ownCommits.set(follower, zxid);
+    this.#add(isOwn ? "own commit" : "COMMIT", follower, zxid, this.#leaders.get(follower));
+  }
+
   #onElected(server: number, leader: number): void {
     if (!this.#isVoter(leader)) {
       this.#isOver = true;
@@ -168,6 +177,8 @@ export class SpecifiedEvents implements EnsembleListener {
     this.#onProposed(server, this.#logged.get(server) ?? 0);
     this.#unsent.delete(server);
     this.#behindNewLeader.delete(server);
+    this.#receivedCommits.delete(server);
+    this.#ownCommits.delete(server);
     if ((this.#phases.get(server) ?? null) !== null) this.#add("left", server, 0);
     // The specified follower has logged them at NEWLEADER.
     const [firstUnlogged] = this.#unlogged.get(server) ?? [];
@@ -277,6 +288,10 @@ export class SpecifiedEvents implements EnsembleListener {
       return;
     }
     if (event.kind !== "receive") return;
+    if (event.packet === "COMMIT") {
+      this.#receivedCommits.set(id, event.zxid);
+      if (event.zxid <= (this.#ownCommits.get(id) ?? 0)) this.#add("late COMMIT", id, event.zxid, leader);
+    }
     switch (event.packet) {
       case "LEADERINFO":
         this.#offered.set(id, epochOf(event.zxid));

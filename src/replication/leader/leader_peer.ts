@@ -10,7 +10,7 @@ import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.t
 import { abstains, type Vote } from "../../consensus/vote.ts";
 import { LeaderFeature, LearnerFeature } from "../../protocol/peer_features.ts";
 import { encodeLeaderInfo, PacketType } from "../../protocol/quorum_packet.ts";
-import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
+import { counterOf, epochOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { HoldOrReason } from "../../serving/held_connections.ts";
 import type { Database } from "../../storage/database.ts";
@@ -140,10 +140,10 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   onTimer(nowMs: number): void {
     if (this.hasEnded) return;
     dropSlowNonMembers(this.#learners.values(), this.#options.hub.budget.linkQueueBytesMax);
-    this.countQueuedAcks();
     const role = this.role;
     const ownZxid = role === null ? 0 : Math.max(role.lastCommitted, role.ackedBy(this.#options.self));
     this.#catchDiskErrors(() => this.#protocol.onTimer(nowMs, ownZxid));
+    this.countQueuedAcks();
   }
 
   /** See {@link LeaderProtocol.onPause}. */
@@ -251,14 +251,11 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#protocol.onInfo(progress, { ...info, isBehind: this.#isBehind(serverId) }, hub.turn.nowMs);
   }
 
-  /**
-   * An Apache follower that reconnects with proposals of this leader waits until they are applied. Its
-   * ACKEPOCH counts as its ack of them, as the quorum may need that ack.
-   */
+  /** Counts the acks of {@link LeaderProtocol.findQueuedAck}, and synchronizes the learners that waited. */
   countQueuedAcks(): void {
-    for (const { phase, isApache, isObserver, serverId, zxid } of this.#protocol.learners()) {
-      if (this.hasEnded || phase !== "queued" || !isApache || isObserver) continue;
-      if (this.#isUnapplied(zxid)) this.role!.onLearnerAck(serverId, zxid);
+    for (const learner of this.#protocol.learners()) {
+      const zxid = this.#protocol.findQueuedAck(learner);
+      if (!this.hasEnded && this.#isUnapplied(zxid)) this.role!.onLearnerAck(learner.serverId, zxid);
     }
     if (!this.hasEnded) this.#protocol.synchronizeQueued();
   }
@@ -373,6 +370,17 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#linkOf(progress)?.send(PacketType.ping, this.role?.lastProposed ?? this.#lastZxid, null);
   }
 
+  sendLeaderAck(progress: LearnerProgress, zxid: Zxid): void {
+    this.#linkOf(progress)?.send(PacketType.leaderAck, zxid, null);
+  }
+
+  explainWait({ serverId }: LearnerProgress, zxid: Zxid): void {
+    this.#options.logger.warn(
+      "A learner has to wait until another follower acks a txn, as its clients may have seen that txn. If this lasts, check the other followers and their disks",
+      { server: serverId, zxid: `0x${zxidToHex(zxid)}` },
+    );
+  }
+
   confirmed(round: number): void {
     const role = this.role!;
     this.requests.onConfirmed(round, role.lastCommitted);
@@ -394,6 +402,18 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   // The `Learners` interface, which the role calls.
+
+  get highestTold(): Zxid {
+    return this.#protocol.highestTold;
+  }
+
+  onDurable(zxid: Zxid): void {
+    if (!this.hasEnded) this.#protocol.onDurable(zxid);
+  }
+
+  isConfirmedBy(asker: LearnerProgress | undefined): boolean {
+    return this.#protocol.check.isConfirmedBy(asker);
+  }
 
   whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean {
     return this.#protocol.check.whenConfirmed(answer, asker);

@@ -5,6 +5,7 @@ import { Deque } from "../../base/deque.ts";
 import type { DiskError } from "../../base/disk.ts";
 import { limits } from "../../base/limits.ts";
 import type { CommitTrackerEffects } from "../../consensus/commit_tracker.ts";
+import type { LearnerProgress } from "../../consensus/learner_progress.ts";
 import { JuteError, JuteReader } from "../../jute/reader.ts";
 import type { WriteOp } from "../../pipeline/op.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
@@ -310,9 +311,15 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /**
    * Gives a session a new owner, and proposes the mark of that move: see protocol/session_move.ts.
    *
+   * @param asker The learner to which the session moves.
    * @returns Null if this leader proposes nothing more.
    */
-  moveSession(session: Session, timeoutMs: number, owner: SessionOwner | LearnerId): Move | null {
+  moveSession(
+    session: Session,
+    timeoutMs: number,
+    owner: SessionOwner | LearnerId,
+    asker?: LearnerProgress,
+  ): Move | null {
     const { preparation, tree, learners, hub: { clients, turn } } = this.#options;
     // A client's leases rely on its granted timeout, so the next leader must know if the timeout grew.
     if (timeoutMs > session.recordedTimeoutMs && !this.#stepDownIfDue()) {
@@ -330,11 +337,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     learners!.confirmAfterPause();
     if (hasTxnInFlight || this.#pauses > 0) return { zxid, round: null };
     this.#sendBatch();
-    return { zxid, round: learners!.confirm() };
+    return { zxid, round: learners!.isConfirmedBy(asker) ? 0 : learners!.confirm() };
   }
 
   /**
-   * Learners may have told their clients of txns that this server has yet to apply: a sync waits for them.
+   * Learners may have told their clients of txns that this server has yet to apply, or even to commit: a sync
+   * waits for them.
    */
   sync(claimant: SyncClaimant, request: ClientRequest): void {
     const { learners } = this.#options;
@@ -344,7 +352,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       (this.#options.localSessions ? this.lastProposed : -1);
     this.#syncs.push(
       { claimant, request },
-      Math.max(this.lastCommitted, moveZxid),
+      Math.max(this.lastCommitted, learners.highestTold, moveZxid),
       this.lastProposed,
       learners.confirm(),
     );
@@ -398,6 +406,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#state === "steppingDown") return;
     this.#isDiskFull = false;
     this.#onAck(this.#options.serverId, zxid);
+    if (zxid > this.lastCommitted) this.#options.learners?.onDurable(zxid);
   }
 
   /** Called when a learner acks that all txns up to `zxid` are durable on its disk. */

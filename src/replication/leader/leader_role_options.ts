@@ -31,6 +31,12 @@ export interface Learners {
   readonly broadcast: Broadcast;
   /** The log of recently committed txns. */
   readonly committedLog: CommittedLog;
+  /** No follower has committed a later txn by itself. */
+  readonly highestTold: Zxid;
+  /** The leader's own disk has the txns up to `zxid`, which is not committed yet. */
+  onDurable(zxid: Zxid): void;
+  /** See `QuorumCheck.isConfirmedBy`. */
+  isConfirmedBy(asker: LearnerProgress | undefined): boolean;
   /**
    * Runs `answer` once a quorum has confirmed that it still follows: then nobody else led when this was
    * called. Never runs it if no quorum confirms.

@@ -1,6 +1,7 @@
 import { Deque } from "../../base/deque.ts";
 import type { LeaderProtocol } from "../../consensus/leader_protocol.ts";
 import type { LearnerProgress } from "../../consensus/learner_progress.ts";
+import { LearnerFeature } from "../../protocol/peer_features.ts";
 import { isProbe } from "../../protocol/port_probe.ts";
 import {
   decodeLearnerInfo,
@@ -116,7 +117,9 @@ export class LearnerLink implements QuorumLinkEffects {
     if (fieldBytesMax !== undefined) link.peerFieldBytesMax = fieldBytesMax;
     const acceptedEpoch = Math.max(0, epochOf(packet.zxid));
     const isApache = fieldBytesMax === undefined;
-    this.#leader.onLearnerInfo(this, { serverId, isObserver, isApache, acceptedEpoch, configVersion });
+    const takesLeaderAcks = (this.features & LearnerFeature.leaderAcks) !== 0;
+    const info = { serverId, isObserver, isApache, takesLeaderAcks, acceptedEpoch, configVersion };
+    this.#leader.onLearnerInfo(this, info);
   }
 
   #onPacketAfterInfo(packet: QuorumPacket): void {
@@ -124,9 +127,11 @@ export class LearnerLink implements QuorumLinkEffects {
     switch (packet.type) {
       case PacketType.ackEpoch: {
         const { zxid } = packet;
-        const epoch = packet.data().int();
+        const data = packet.data();
+        const epoch = data.int();
+        const durableZxid = data.remaining >= 8 ? data.longNumber() : null;
         this.#options.trace?.({ kind: "ackEpoch", peer: progress.serverId, zxid, epoch });
-        this.#protocol.onAckEpoch(progress, zxid, epoch, this.#options.hub.turn.nowMs);
+        this.#protocol.onAckEpoch(progress, zxid, epoch, this.#options.hub.turn.nowMs, durableZxid);
         return this.#leader.countQueuedAcks();
       }
       case PacketType.ack:

@@ -148,6 +148,10 @@ export class LearnerRequests {
 
   /** A sync is answered after all txns that were proposed before it. */
   #onSync({ link, progress }: LearnerLink, { lastProposed, lastCommitted }: LeaderRole): void {
+    // Such a follower can commit these txns by itself, so it waits for them there.
+    if (progress.takesLeaderAcks && this.#learners.isConfirmedBy(progress)) {
+      return link.send(PacketType.sync, lastProposed, null);
+    }
     // Read `isMember` now: the membership may change before the answer is sent.
     const isMember = progress.isMember;
     if (!isMember) this.#limits.onNonWriteRequest(link);
@@ -172,10 +176,14 @@ export class LearnerRequests {
       valid: isValid,
     });
     if (!isValid) return answer(false);
-    const move = role.moveSession(session, timeoutMs, learner.sessionOwner);
+    const move = role.moveSession(session, timeoutMs, learner.sessionOwner, progress);
     if (move === null) return;
-    if (learner.has(LearnerFeature.earlyMoves)) this.#moves.add(move, () => answer(true, move.zxid));
-    else this.#moves.add({ ...move, round: null }, () => answer(true));
+    const isEarly = learner.has(LearnerFeature.earlyMoves);
+    progress.unansweredMoves++;
+    this.#moves.add(isEarly ? move : { ...move, round: null }, () => {
+      progress.unansweredMoves--;
+      answer(true, isEarly ? move.zxid : -1);
+    });
     if (!progress.isMember) this.#limits.onProposed(link, role.lastProposed, 0);
   }
 }

@@ -5,7 +5,8 @@ import type { Zxid } from "../../protocol/zxid.ts";
 export interface Move {
   readonly zxid: Zxid;
   /**
-   * The `QuorumCheck` round that began after the mark was sent; null if the move waits only for its commit.
+   * The `QuorumCheck` round that began after the mark was sent; 0 if the move needs none, and null if it
+   * waits only for its commit.
    */
   readonly round: number | null;
 }
@@ -17,11 +18,9 @@ export class PendingMoves {
   #confirmed = 0;
 
   add(move: Move, answer: () => void): void {
+    if (move.round !== null && move.round <= this.#confirmed) return answer();
     this.#answers.set(move.zxid, answer);
-    if (move.round === null) return;
-    this.#unconfirmed.push(move);
-    // If the leader alone is a quorum, the round is already confirmed.
-    this.onConfirmed(this.#confirmed);
+    if (move.round !== null) this.#unconfirmed.push(move);
   }
 
   onConfirmed(round: number): void {

@@ -19,6 +19,7 @@ import { assert } from "../../base/assert.ts";
 import type { DiskError } from "../../base/disk.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import type { LearnerSyncEffects, ToldData } from "../../consensus/learner_protocol.ts";
+import { JuteWriter } from "../../jute/writer.ts";
 import { PacketType } from "../../protocol/quorum_packet.ts";
 import { counterOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -188,16 +189,17 @@ export class FollowerSync implements LearnerSyncEffects {
     this.#saveEpoch("acceptedEpoch", epoch);
   }
 
-  sendAckEpoch(zxid: Zxid, currentEpoch: number): void {
-    const { clock, leader, trace } = this.#options;
+  sendAckEpoch(zxid: Zxid, currentEpoch: number, hasData: boolean): void {
+    const { clock, database, leader, trace } = this.#options;
     this.#afterDisk(() => {
       // An epoch of -1 tells the leader not to count this ack.
       const epoch = this.#waiting === "without disk" ? -1 : currentEpoch;
-      const data = new Uint8Array(4);
-      new DataView(data.buffer).setInt32(0, epoch);
+      const data = new JuteWriter(16);
+      data.int(epoch);
+      if (hasData) data.longNumber(database.log.loggedZxid);
       this.#beganMs = clock.monotonicMs();
       trace?.({ kind: "ackEpoch", peer: leader, zxid, epoch });
-      this.#host.getLink().send(PacketType.ackEpoch, zxid, data);
+      this.#host.getLink().send(PacketType.ackEpoch, zxid, data.view());
     });
   }
 

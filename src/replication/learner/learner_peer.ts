@@ -307,8 +307,8 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
 
   sendInfo(acceptedEpoch: number): void {
     const { self, isObserver, configVersion, hub } = this.#options;
-    const features = LearnerFeature.backlog | LearnerFeature.earlyMoves | (this.#options.features ?? 0) |
-      (hub.held.isHolding ? LearnerFeature.holdsClients : 0);
+    const features = LearnerFeature.backlog | LearnerFeature.earlyMoves | LearnerFeature.leaderAcks |
+      (this.#options.features ?? 0) | (hub.held.isHolding ? LearnerFeature.holdsClients : 0);
     const { fieldBytesMax } = this.#link!;
     this.#link!.write((out) =>
       writeLearnerInfo(
@@ -333,6 +333,7 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
       tree: database.tree,
       link: this.#link!,
       lastZxid: database.tree.lastProcessedZxid,
+      onAcked: (zxid) => this.#hasEnded || this.#protocol.onAcked(zxid),
     });
     trace?.({ kind: "upToDate", epoch, peer: leader });
     host.onUpToDate(this.#role, epoch);
@@ -368,8 +369,8 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     this.#role!.onRenewed(ending);
   }
 
-  onSynced(): void {
-    this.#role!.onSynced();
+  onSynced(zxid: Zxid): void {
+    this.#role!.onSynced(zxid);
   }
 
   onBacklog(isFull: boolean): void {

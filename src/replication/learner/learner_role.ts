@@ -46,6 +46,14 @@ export interface LearnerRoleOptions extends RoleOptions, Pick<PeerOptions, "make
   /** Newest zxid in the tree. */
   readonly lastZxid: Zxid;
   readonly requestNumbers: RequestNumbers;
+  /** Called after the ack of the txns up to `zxid` is sent. `onCommit` may follow during the call. */
+  onAcked(zxid: Zxid): void;
+}
+
+/** An answer of the leader. It is passed on right after txn `after` is applied. */
+interface Answer {
+  readonly after: Zxid;
+  pass(): void;
 }
 
 /** Bytes before the request in a REQUEST packet: session id, request number and type. */
@@ -64,7 +72,7 @@ const writesSince35: readonly number[] = [OpCode.createContainer, OpCode.createT
  * 1. {@link submit}: the request goes to the leader, under a number of its own ({@link RequestNumbers}).
  * 2. {@link onProposal}: the leader made a txn of it, which goes to the log here.
  * 3. {@link onDurable}: the disk has the txn, and the leader gets the ack.
- * 4. {@link onCommit}: a quorum of disks has it.
+ * 4. {@link onCommit}: a quorum of disks has it, by the leader's COMMIT or by its LEADERACK and step 3.
  * 5. {@link TxnDelivery}: the tree shows it. The number in the txn tells which client is answered.
  *
  * `applied <= committed` and `acked <= durable`. Step 5 does not wait for step 3, so a slow disk here delays
@@ -86,10 +94,9 @@ export class LearnerRole implements Role {
   #committed: Zxid;
   /** Syncs without an answer from the leader, oldest first. */
   readonly #syncsAsked = new Deque<[SyncClaimant, ClientRequest]>();
-  /**
-   * The leader's answers to syncs and session requests. Each is delivered right after txn `after` is applied.
-   */
-  readonly #answers = new Deque<{ readonly after: Zxid; pass(): void }>();
+  /** Answers to syncs may wait for disks. They have their own queue, so that leases are renewed meanwhile. */
+  readonly #syncAnswers = new Deque<Answer>();
+  readonly #sessionAnswers = new Deque<Answer>();
   readonly #out = new JuteWriter(256);
   #isApplying = false;
   readonly #applySlices: ApplySlices;
@@ -120,7 +127,7 @@ export class LearnerRole implements Role {
 
   /** Number of unanswered client syncs. */
   get pendingSyncs(): number {
-    return this.#syncsAsked.length + this.#answers.length;
+    return this.#syncsAsked.length + this.#syncAnswers.length;
   }
 
   get takesKeeperWrites(): boolean {
@@ -210,6 +217,9 @@ export class LearnerRole implements Role {
       // For a Zoon leader an ack covers all earlier txns, too. An Apache leader needs an ack for each txn.
       if (link.leaderInfo === null || !this.#owesAck(zxid)) link.send(PacketType.ack, acked, null);
     }
+    // The ack leaves before any reply, so that the leader commits about as soon as this server does.
+    link.flush();
+    this.#options.onAcked(zxid);
   }
 
   #owesAck(durable: Zxid): boolean {
@@ -258,7 +268,7 @@ export class LearnerRole implements Role {
     this.#options.link.send(PacketType.ack, epochZxid, null);
   }
 
-  /** Handles COMMIT, which commits this txn and all earlier ones. */
+  /** This txn and all earlier ones are committed. */
   onCommit(zxid: Zxid): void {
     this.#options.trace?.({ kind: "commit", zxid });
     this.#options.metrics.learnerCommits.add(1);
@@ -277,10 +287,13 @@ export class LearnerRole implements Role {
     this.onCommit(kept.zxid);
   }
 
-  /** Handles the leader's answer to the oldest pending sync. */
-  onSynced(): void {
+  /** Handles the leader's answer to the oldest pending sync, which also waits for txn `zxid`. */
+  onSynced(zxid: Zxid): void {
     const asked = this.#syncsAsked.shift();
-    if (asked !== undefined) this.#afterCommitted(() => asked[0].onSyncDone(asked[1]));
+    if (asked === undefined) return;
+    const after = Math.max(zxid, this.#committed);
+    this.#syncAnswers.push({ after, pass: () => asked[0].onSyncDone(asked[1]) });
+    this.#deliverAnswers();
   }
 
   /**
@@ -301,7 +314,7 @@ export class LearnerRole implements Role {
 
   /** Runs `pass` once all txns committed so far are applied. */
   #afterCommitted(pass: () => void): void {
-    this.#answers.push({ after: this.#committed, pass });
+    this.#sessionAnswers.push({ after: this.#committed, pass });
     this.#deliverAnswers();
   }
 
@@ -363,10 +376,15 @@ export class LearnerRole implements Role {
   }
 
   #deliverAnswers(): void {
-    for (let next = this.#answers.peek(); next !== undefined; next = this.#answers.peek()) {
-      if (next.after >= this.#refusedFrom) return;
+    this.#deliverDue(this.#sessionAnswers);
+    this.#deliverDue(this.#syncAnswers);
+  }
+
+  #deliverDue(answers: Deque<Answer>): void {
+    for (let next = answers.peek(); next !== undefined; next = answers.peek()) {
+      if (next.after > this.#committed || next.after >= this.#refusedFrom) return;
       if (this.#entries.length > 0 && this.#entries.peek()!.zxid <= next.after) return;
-      this.#answers.shift();
+      answers.shift();
       next.pass();
     }
   }

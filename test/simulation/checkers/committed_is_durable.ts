@@ -1,4 +1,5 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
+import { epochOf, makeZxid } from "../../../src/protocol/zxid.ts";
 import type { AgreedHistory } from "./agreed_history.ts";
 import { type Checker, type EndOfProcess, type Fail, zxidText } from "./checker.ts";
 
@@ -14,7 +15,8 @@ export interface Voters {
 }
 
 /**
- * What is committed is on the stable storage of a quorum: no power cut can take it away.
+ * What is committed is on the stable storage of a quorum: no power cut can take it away. A follower may
+ * commit before its leader does. That leader must then not synchronize it, as that would take the txn away.
  *
  * A server's log is durable as far as it said so. After a mere kill what it finds on its disk is not durable
  * for being there; after a power cut it is.
@@ -32,6 +34,11 @@ export class CommittedIsDurable implements Checker {
   readonly #damaged = new Set<number>();
   /** Servers with nothing but durable data on their disks. */
   readonly #clean = new Set<number>();
+  /** The newest txn that each server has committed, also before a restart. A leader begins at counter 0. */
+  readonly #committed = new Map<number, number>();
+  #newestCommitted = 0;
+  /** The epoch of each leader that has its quorum. */
+  readonly #epochs = new Map<number, number>();
 
   constructor(history: AgreedHistory, voters: Voters, fail: Fail) {
     this.#history = history;
@@ -56,6 +63,7 @@ export class CommittedIsDurable implements Checker {
   onTrace(server: number, event: TraceEvent): void {
     switch (event.kind) {
       case "state":
+        this.#epochs.delete(server);
         if (event.state === "LEADING") this.#leading.add(server);
         else this.#leading.delete(server);
         return;
@@ -72,19 +80,37 @@ export class CommittedIsDurable implements Checker {
         else this.#durable.set(server, Math.min(event.zxid, this.#durable.get(server) ?? 0));
         return;
       case "commit":
-        if (this.#leading.has(server)) this.#judge(server, event.zxid);
-        return;
+        if (this.#leading.has(server) || event.zxid > this.#newestCommitted) this.#judge(server, event.zxid);
+        return this.#onCommitted(server, event.zxid);
       case "established":
+        this.#epochs.set(server, event.epoch);
+        this.#onCommitted(server, makeZxid(event.epoch, 0));
         return this.#judge(server, this.#history.lastZxid);
+      case "sync":
+        if (this.#leading.has(server)) this.#judgeSynchronization(server, event.peer);
     }
   }
 
-  #judge(leader: number, zxid: number): void {
+  #onCommitted(server: number, zxid: number): void {
+    this.#committed.set(server, zxid);
+    this.#newestCommitted = Math.max(this.#newestCommitted, zxid);
+  }
+
+  #judgeSynchronization(leader: number, learner: number): void {
+    const [own, theirs] = [leader, learner].map((server) => this.#committed.get(server) ?? 0);
+    if (theirs <= own || epochOf(theirs) !== this.#epochs.get(leader)) return;
+    this.#fail(
+      `server ${leader} has committed up to ${zxidText(own)}, and synchronizes server ${learner}, ` +
+        `which has committed ${zxidText(theirs)}`,
+    );
+  }
+
+  #judge(server: number, zxid: number): void {
     const holders = new Set<number>();
-    for (const [server, durable] of this.#durable) if (durable >= zxid) holders.add(server);
+    for (const [holder, durable] of this.#durable) if (durable >= zxid) holders.add(holder);
     if (zxid === 0 || this.#voters.isQuorum(holders)) return;
     this.#fail(
-      `server ${leader} committed ${zxidText(zxid)}, which is durable only on [${[...holders].join(", ")}]`,
+      `server ${server} committed ${zxidText(zxid)}, which is durable only on [${[...holders].join(", ")}]`,
     );
   }
 }

@@ -300,6 +300,24 @@ describe("CommittedIsDurable", () => {
     expect(written.failures).toEqual(["server 1 committed 0x100000001, which is durable only on [1]"]);
   });
 
+  test("finds a follower's own commit that one disk alone holds", () => {
+    const written = judged().lead(1, 1).propose(1, z(1, 1)).durable(1, z(1, 1)).log(2, z(1, 1));
+    expect(written.commit(2, z(1, 1)).failures).toEqual([
+      "server 2 committed 0x100000001, which is durable only on [1]",
+    ]);
+  });
+
+  test("finds a leader that synchronizes a learner before it has committed as much", () => {
+    const sync = { kind: "sync", how: "SNAP", zxid: z(1, 0), peer: 2 } as const;
+    const ownCommit = () =>
+      judged().lead(1, 1).propose(1, z(1, 1)).durable(1, z(1, 1)).log(2, z(1, 1)).durable(2, z(1, 1))
+        .commit(2, z(1, 1)).end(2, "killed");
+    expect(ownCommit().commit(1, z(1, 1)).trace(1, sync).failures).toEqual([]);
+    expect(ownCommit().trace(1, sync).failures).toEqual([
+      "server 1 has committed up to 0x100000000, and synchronizes server 2, which has committed 0x100000001",
+    ]);
+  });
+
   test("does not take for durable what a kill has left to be read", () => {
     const written = judged().lead(1, 1).propose(1, z(1, 1)).durable(1, z(1, 1)).log(2, z(1, 1));
     written.end(2, "killed").load(2, z(1, 1)).end(1, "killed").load(1, z(1, 1)).lead(1, 2);
@@ -321,6 +339,15 @@ describe("CommittedIsDurable", () => {
 test("DeliveredIsCommitted finds a server that delivers what its leader has not committed", () => {
   const written = new Written().judge((_history, fail) => new DeliveredIsCommitted(fail));
   written.lead(1, 1).agree(1, z(1, 1)).propose(1, z(1, 2)).log(2, z(1, 2)).apply(2, z(1, 2));
+  expect(written.failures).toEqual([
+    "server 2 delivered 0x100000002, and no leader has committed beyond 0x100000001",
+  ]);
+});
+
+test("DeliveredIsCommitted accepts a follower's own commit only up to the LEADERACK", () => {
+  const written = new Written().judge((_history, fail) => new DeliveredIsCommitted(fail)).lead(1, 1);
+  written.trace(2, { kind: "receive", peer: 1, packet: "LEADERACK", zxid: z(1, 1) });
+  for (const zxid of [z(1, 1), z(1, 2)]) written.propose(1, zxid).commit(2, zxid).apply(2, zxid);
   expect(written.failures).toEqual([
     "server 2 delivered 0x100000002, and no leader has committed beyond 0x100000001",
   ]);

@@ -94,6 +94,8 @@ import { zookeeper4040 } from "./zookeeper_4040.ts";
 import { zookeeper5010 } from "./zookeeper_5010.ts";
 import { zookeeper5088 } from "./zookeeper_5088.ts";
 import { zookeeper2846AfterCut, zookeeper5094 } from "./zookeeper_5094.ts";
+import { ownCommits } from "./own_commits.ts";
+import { roundTrips } from "./round_trips.ts";
 import type { Scenario } from "./scenario.ts";
 
 /** Every scenario: known bugs by their ids, then others by their names. */
@@ -185,6 +187,8 @@ export const scenarios: readonly Scenario[] = [
   ...unnoticedElections,
   ...silentLeaders,
   ...oneHolder,
+  ...ownCommits,
+  roundTrips,
   ...dnsFailures,
   ...handOvers,
   ...sickServers,

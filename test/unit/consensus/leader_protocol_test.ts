@@ -2,19 +2,21 @@ import { expect, test } from "bun:test";
 import { slowTest } from "../../kit/quick_run.ts";
 import { fileURLToPath } from "node:url";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { makeZxid } from "../../../src/protocol/zxid.ts";
+import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import { votesInAny } from "../../../src/quorum/quorum.ts";
 import { LeaderProtocol, type LeaderProtocolEffects } from "../../../src/consensus/leader_protocol.ts";
 import type { LearnerIntroduction } from "../../../src/consensus/leader_protocol_host.ts";
 import type { LearnerProgress } from "../../../src/consensus/learner_progress.ts";
-import { option, plain, quorum, zxid } from "../../kit/zab.ts";
+import { option, plain, quorum, show, zxid } from "../../kit/zab.ts";
 import { runScript } from "./script.ts";
 
 /** A leader whose effects become lines of text. Its learners are found by the names of their connections. */
 class ScriptedLeader implements LeaderProtocolEffects {
   readonly protocol: LeaderProtocol;
   nowMs = 0;
+  /** The newest txn in the leader's tree. */
+  applied = Infinity;
   readonly #learners = new Map<string, LearnerProgress>();
   /** Learners that need no snapshot. */
   readonly #byDiff: readonly number[];
@@ -39,7 +41,7 @@ class ScriptedLeader implements LeaderProtocolEffects {
       concurrentDiffSyncsMax: Number(option(words, "diffSyncs") ?? 100),
       isMember: (id) => id >= 0 && id < 100,
       mayLead: (id) => votesInAny(quorums, id) && id !== Number(option(words, "never")),
-      isUnapplied: () => false,
+      isUnapplied: (zxid) => zxid > this.applied,
     }, this);
   }
 
@@ -103,6 +105,14 @@ class ScriptedLeader implements LeaderProtocolEffects {
     this.#tell(learner, "PING");
   }
 
+  sendLeaderAck(learner: LearnerProgress, zxid: Zxid): void {
+    this.#tell(learner, `LEADERACK ${show(zxid)}`);
+  }
+
+  explainWait(learner: LearnerProgress, zxid: Zxid): void {
+    this.#lines.push(`log that ${this.#name(learner)} waits for ${show(zxid)}`);
+  }
+
   confirmed(round: number): void {
     this.#lines.push(`confirmed in round ${round}`);
   }
@@ -130,7 +140,15 @@ class ScriptedLeader implements LeaderProtocolEffects {
 }
 
 function introduction(serverId: number, isObserver = false): LearnerIntroduction {
-  return { serverId, isObserver, isApache: false, acceptedEpoch: 0, configVersion: 0, isBehind: false };
+  return {
+    serverId,
+    isObserver,
+    isApache: false,
+    takesLeaderAcks: true,
+    acceptedEpoch: 0,
+    configVersion: 0,
+    isBehind: false,
+  };
 }
 
 test("a leader does what leader_protocol.txt says", () => {
@@ -153,6 +171,7 @@ test("a leader does what leader_protocol.txt says", () => {
             serverId: Number(/^-?\d+/.exec(link)![0]),
             isObserver: verb === "observer",
             isApache: rest.includes("apache"),
+            takesLeaderAcks: !rest.includes("apache") && !rest.includes("older"),
             acceptedEpoch: Number(option(rest, "accepted") ?? 0),
             configVersion: zxid(option(rest, "config") ?? "0.0"),
             isBehind: rest.includes("behind"),
@@ -167,6 +186,7 @@ test("a leader does what leader_protocol.txt says", () => {
             zxid(option(rest, "zxid")!),
             Number(option(rest, "current")),
             leader.nowMs,
+            option(rest, "durable") === undefined ? null : zxid(option(rest, "durable")!),
           );
           break;
         case "ACK":
@@ -201,6 +221,22 @@ test("a leader does what leader_protocol.txt says", () => {
         case "confirm":
           leader.protocol.check.start();
           break;
+        case "durable":
+          leader.protocol.onDurable(zxid(link));
+          break;
+        case "applied":
+          leader.applied = zxid(link);
+          leader.protocol.synchronizeQueued();
+          break;
+        case "moves":
+          leader.learner(link).unansweredMoves = Number(rest[0]);
+          break;
+        case "told":
+          return [show(leader.protocol.highestTold)];
+        case "queued-ack": {
+          const acked = leader.protocol.findQueuedAck(leader.learner(link));
+          return [acked < 0 ? "none" : show(acked)];
+        }
         case "SICK":
           leader.learner(link).isSick = true;
           break;
@@ -314,6 +350,8 @@ slowTest(
           expect(synced.has(learner.serverId) || learners.get(learner)!.observes).toBe(true);
         },
         ping: (learner) => expect(learner.phase).toBe("broadcast"),
+        sendLeaderAck: () => {},
+        explainWait: () => {},
         confirmed: () => {},
         drop: (learner) => void learners.delete(learner),
         stepDown: () => steppedDown = true,
@@ -342,6 +380,7 @@ slowTest(
             serverId: server,
             isObserver: observes,
             isApache: false,
+            takesLeaderAcks: true,
             acceptedEpoch,
             configVersion: 0,
             isBehind: randomBelow(random, 2) === 0,

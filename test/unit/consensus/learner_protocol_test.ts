@@ -73,6 +73,9 @@ test("a learner does what learner_protocol.txt says", () => {
         case "full":
           recorded.failing = command.slice("full ".length);
           return [];
+        case "acked":
+          recorded.learner.onAcked(zxid(words[1]));
+          return recorded.take();
         case "tree":
           recorded.learner.onSnapshot();
           return recorded.take();
@@ -123,6 +126,7 @@ describe("a leader that breaks the protocol", () => {
       PacketType.backlog,
       PacketType.handOver,
       PacketType.renew,
+      PacketType.leaderAck,
     ],
   ];
 

@@ -222,6 +222,7 @@ describe("packets", () => {
       "HANDOVER",
       "RENEW",
       "SICK",
+      "LEADERACK",
     ]);
     expect(packetName(99)).toBe("packet type 99");
   });

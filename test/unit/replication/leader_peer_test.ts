@@ -13,6 +13,7 @@ import {
   writeLearnerInfo,
   writePacket,
 } from "../../../src/protocol/quorum_packet.ts";
+import { LearnerFeature } from "../../../src/protocol/peer_features.ts";
 import { portProbes } from "../../../src/protocol/port_probe.ts";
 import { containerOwner, noSession } from "../../../src/protocol/session_id.ts";
 import { txnTypeOf, txnZxidOf } from "../../../src/protocol/txn.ts";
@@ -32,6 +33,8 @@ async function ensemble(cfg: readonly string[] = []) {
 /** A learner whose packets a test writes itself. */
 class RawLearner {
   readonly group: PeerGroup;
+  /** Bits of `LearnerFeature`. They are sent only along with a size limit. */
+  features: number | undefined;
   #raw!: Raw;
 
   constructor(group: PeerGroup) {
@@ -64,7 +67,14 @@ class RawLearner {
     fieldBytesMax?: number,
     isObserver = false,
   ): Promise<void> {
-    const info = { serverId, protocolVersion: learnerProtocolVersion, configVersion: 0, fieldBytesMax };
+    const { features } = this;
+    const info = {
+      serverId,
+      protocolVersion: learnerProtocolVersion,
+      configVersion: 0,
+      fieldBytesMax,
+      features,
+    };
     const type = isObserver ? PacketType.observerInfo : PacketType.followerInfo;
     return this.send((out) => writeLearnerInfo(out, type, zxid("9.0"), info));
   }
@@ -127,7 +137,13 @@ describe("a leader and a follower", () => {
     leader.write("/a");
     leader.write("/b");
     await group.settle();
-    expect(leader.takeSent()).toEqual(["PROPOSAL 10.1", "PROPOSAL 10.2", "COMMIT 10.1", "COMMIT 10.2"]);
+    expect(leader.takeSent()).toEqual([
+      "PROPOSAL 10.1",
+      "PROPOSAL 10.2",
+      "LEADERACK 10.2",
+      "COMMIT 10.1",
+      "COMMIT 10.2",
+    ]);
     expect(follower.takeSent()).toEqual(["ACK 10.2"]);
     expect([follower.has("/b"), follower.state]).toEqual([true, leader.state]);
   });
@@ -824,6 +840,20 @@ describe("a request of a learner", () => {
     expect(learner.received()).toEqual(["PROPOSAL 10.1", "PING 10.1"]);
     await learner.ack("10.1");
     expect(learner.received()).toEqual(["COMMIT 10.1", "SYNC 0.0"]);
+  });
+
+  test("for a sync is answered at once, with the last proposal, if the learner takes LEADERACK", async () => {
+    const { group, leader, follower } = await ensemble();
+    const learner = await new RawLearner(group).connect();
+    learner.features = LearnerFeature.leaderAcks;
+    await learner.join(3, 1_048_575);
+    follower.leave();
+    await group.settle();
+    learner.packets();
+    leader.write("/a");
+    await group.settle();
+    await learner.send(request(1n, 1, OpCode.sync));
+    expect(learner.received()).toEqual(["PROPOSAL 10.1", "LEADERACK 10.1", "SYNC 10.1"]);
   });
 
   test("for a sync is answered when a later txn is acked, and before that txn is committed", async () => {

@@ -169,7 +169,7 @@ describe("a sync", () => {
     desk.bench.hub.mustStopApplying = () => true;
     desk.role.onCommit(first);
     desk.role.onCommit(second);
-    desk.role.onSynced();
+    desk.role.onSynced(0);
     expect([desk.has("/b"), desk.role.pendingSyncs]).toEqual([false, 1]);
     // What is committed later it does not wait for.
     desk.role.onCommit(desk.propose(create("/c")));
@@ -182,10 +182,10 @@ describe("a sync", () => {
     const desk = new LearnerDesk();
     const clients = [desk.client(session), desk.client(other)];
     for (const client of clients) client.request(1, OpCode.sync, (body) => body.string("/"));
-    desk.role.onSynced();
+    desk.role.onSynced(0);
     desk.bench.endTurn();
     expect(clients.map(answers)).toEqual([["1 5.0 0"], []]);
-    desk.role.onSynced();
+    desk.role.onSynced(0);
     desk.bench.endTurn();
     expect(clients.map(answers)).toEqual([[], ["1 5.0 0"]]);
   });
@@ -198,14 +198,14 @@ describe("a sync", () => {
     desk.role.onCommit(first);
     desk.refuse(second);
     desk.role.onCommit(second);
-    desk.role.onSynced();
+    desk.role.onSynced(0);
     desk.bench.endTurn();
     expect([answers(client), show(desk.bench.tree.lastProcessedZxid)]).toEqual([[], "5.1"]);
   });
 
   test("that no client asked for is ignored", () => {
     const desk = new LearnerDesk();
-    desk.role.onSynced();
+    desk.role.onSynced(0);
     expect([desk.role.pendingSyncs, desk.sent()]).toEqual([0, []]);
   });
 });

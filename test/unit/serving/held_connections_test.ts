@@ -26,7 +26,7 @@ function following() {
 function rejoin(desk: LearnerDesk, epoch: number) {
   desk.follow(epoch);
   desk.packets();
-  desk.role.onSynced();
+  desk.role.onSynced(0);
   return desk.packets().filter(({ type }) => type === PacketType.request);
 }
 
@@ -73,7 +73,7 @@ describe("a held client", () => {
     const schemes: unknown[] = [];
     desk.follow(5);
     desk.role.submit = ({ authIds }) => schemes.push(authIds.map(({ scheme }) => scheme)) && ErrorCode.ok;
-    desk.role.onSynced();
+    desk.role.onSynced(0);
     expect(schemes).toEqual([["ip"], ["ip", "digest"]]);
   });
 

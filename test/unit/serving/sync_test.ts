@@ -107,7 +107,7 @@ test("a write after a sync is answered after it on a follower, too", () => {
   reader.request(1, OpCode.sync, readBody("/"));
   reader.request(2, OpCode.create, createBody("/b"));
   const proposed = bench.relay();
-  role.onSynced();
+  role.onSynced(0);
   commit(proposed);
   follower.endTurn();
   expect(reader.take().map(({ xid, error }) => [xid, error])).toEqual([[1, 0], [2, 0]]);

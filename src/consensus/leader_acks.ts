@@ -1,0 +1,45 @@
+/**
+ * Tells followers what the leader's own disk has, so that they can commit by themselves.
+ *
+ * Problem: a write at a follower takes two round trips: request and proposal, then ack and COMMIT.
+ *
+ * Idea: a txn on the disks of a quorum is committed, whoever knows it. With three voters, the leader and one
+ * follower are a quorum. So after its fsync the leader sends LEADERACK, and the follower commits that txn as
+ * soon as its own disk has it, too.
+ *
+ * A follower can then be ahead of its leader: `committed at the follower <= min(told, durable there)`, where
+ * _told_ is the newest LEADERACK that it was sent. Until the leader has caught up, it must neither answer a
+ * sync nor synchronize that follower. docs/internals/replication.md, "One round trip", lists the rules.
+ */
+import type { Zxid } from "../protocol/zxid.ts";
+import type { ServerId } from "../quorum/quorum.ts";
+import type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
+import type { LearnerProgress } from "./learner_progress.ts";
+
+export class LeaderAcks {
+  /** No follower has committed a later txn by itself. */
+  highestTold: Zxid = -1;
+  readonly #effects: Pick<LeaderProtocolEffects, "sendLeaderAck">;
+  /** By server, not by connection: a follower may return before its ack has reached the leader. */
+  readonly #told = new Map<ServerId, Zxid>();
+
+  constructor(effects: Pick<LeaderProtocolEffects, "sendLeaderAck">) {
+    this.#effects = effects;
+  }
+
+  /** @param followers Each of them is a quorum with the leader. */
+  tell(followers: readonly LearnerProgress[], zxid: Zxid): void {
+    for (const follower of followers) {
+      // The answer to a move must arrive before the follower applies a later txn, which may end the session.
+      if (!follower.takesLeaderAcks || follower.unansweredMoves > 0) continue;
+      this.#told.set(follower.serverId, zxid);
+      this.highestTold = zxid;
+      this.#effects.sendLeaderAck(follower, zxid);
+    }
+  }
+
+  /** @returns The newest txn that a returning learner may have committed by itself; -1 for none. */
+  findOwnCommit({ serverId, durableZxid }: LearnerProgress): Zxid {
+    return Math.min(this.#told.get(serverId) ?? -1, durableZxid ?? Infinity);
+  }
+}
