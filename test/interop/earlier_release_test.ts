@@ -1,13 +1,14 @@
 /** Today's build and an earlier release open each other's data, and can share an ensemble. */
 import { expect, test } from "bun:test";
 import { buildRelease } from "../../packaging/executable/earlier_release.ts";
-import { alike, type Member, withEnsemble } from "../kit/ensemble.ts";
+import { link } from "../../src/local_ensemble/links.ts";
+import { alike, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
 import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.10.5. */
-const release = "74e3fefa";
+/** Zoon 0.11.0. */
+const release = "364afafa";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
@@ -45,5 +46,44 @@ test(
       expect((await load.finish()).filter(({ kind }) => kind === "violation")).toEqual([]);
       expect(deaths).toEqual([]);
     });
+  },
+);
+
+test.each(["today's build", release])(
+  "with %s as the leader, a follower whose acks are lost returns as the other build, and no write is lost",
+  async (leading) => {
+    const earlier = buildRelease(release, console.log);
+    const deaths: string[] = [];
+    await withEnsemble(
+      alike("zoon"),
+      { hasProxies: true, onDeath: (what) => deaths.push(what) },
+      async (ensemble) => {
+        const followers = [1, 2].map((id) => ensemble.member(id));
+        followers[1].binary = earlier;
+        if (leading === release) ensemble.member(3).binary = earlier;
+        const leader = await startLedBy(ensemble, 3);
+        using load = await StockLoad.start(ensemble.connectString);
+        for (const follower of followers) {
+          await load.progress(100);
+          // The leader's proposals still arrive, and a follower of today's build may commit them by itself.
+          ensemble.network.setBlocked(new Set(followers.map(({ id }) => link(id, leader.id))));
+          await Bun.sleep(200);
+          await follower.kill();
+          ensemble.network.reset(follower.id, leader.id);
+          follower.binary = follower.binary === earlier ? zoonBinary : earlier;
+          follower.start();
+          ensemble.network.setBlocked(new Set());
+          await ensemble.settled();
+        }
+        await leader.kill();
+        await load.progress(100);
+        leader.start();
+        const broken = await checkReplies(ensemble, load);
+        // With proxies, each server lists other ports.
+        expect(broken.filter((line) => !line.startsWith("/zookeeper/config "))).toEqual([]);
+        expect((await load.finish()).filter(({ kind }) => kind === "violation")).toEqual([]);
+        expect(deaths).toEqual([]);
+      },
+    );
   },
 );
