@@ -33,9 +33,14 @@ export class RecipeStage extends Stage {
     actor.heal();
   }
 
-  /** @returns Names of a znode's children as the leader has them, in their order. */
+  /** @returns Names of a znode's children in the newest committed state, in their order. */
   children(path: string): string[] {
-    const store = this.leader.store!;
+    // A follower may have committed more than the leader.
+    const newest = this.others.reduce(
+      (best, server) => server.isServing && server.zxid > best.zxid ? server : best,
+      this.leader,
+    );
+    const store = newest.store!;
     const names: string[] = [];
     const parent: ZnodeRef = store.findPath(path);
     if (parent === noZnode) return names;

@@ -141,13 +141,13 @@ export const naivePlays: Readonly<
   "believes-its-flag": {
     make: naive((zk) => new Believed(zk, () => true)),
     breaks: "Exclusion",
-    seed: 11,
+    seed: 12,
   },
   "believes-until-expired": {
     make: naive((zk) => new Believed(zk, ({ state }) => state !== "expired")),
     breaks: "Exclusion",
-    seed: 154,
+    seed: 315,
   },
   "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 4 },
-  "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 83 },
+  "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 155 },
 };
