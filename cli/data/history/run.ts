@@ -87,7 +87,7 @@ function describeOrigin({ header }: ZnodeChange) {
 }
 
 function formatDetail({ txn, kind }: ZnodeChange): string {
-  if (kind === "delete") return "paths" in txn ? "  (its session closed)" : "";
+  if (kind === "delete") return "paths" in txn ? "  (its session ended)" : "";
   if ("aversion" in txn) {
     return `  ${txn.acl.map(({ perms, scheme, id }) => `${scheme}:${id}:${perms}`).join(",")}`;
   }
@@ -105,5 +105,6 @@ function changeToJson(change: ZnodeChange) {
     ...("data" in txn && txn.data !== null ? { data: txn.data.toBase64() } : {}),
     ...("acl" in txn ? { acl: txn.acl } : {}),
     ...("ephemeral" in txn && txn.ephemeral ? { ephemeral: true } : {}),
+    ...("paths" in txn ? { sessionEnded: true } : {}),
   };
 }

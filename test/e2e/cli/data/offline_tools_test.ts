@@ -52,6 +52,9 @@ test("history names every change of a znode, and no failed one", () => {
     ...["create /app", "create /app/e", "setData /app", "setData /app", "delete /app/e"],
   ]);
   expect(JSON.parse(below[0]).session).toBe(`0x${session.id.toString(16)}`);
+  expect(below.map((line) => JSON.parse(line).sessionEnded)).toEqual([...Array(4), true]);
+  expect(zoon("history", "/app/e", "--data-dir", dataDir).out).toEndWith("/app/e  (its session ended)\n");
+  expect(zoon("history", "/apple", "--json", "--data-dir", dataDir).out).not.toContain("sessionEnded");
   expect(zoon("history", "/none", "--data-dir", dataDir)).toMatchObject({ code: 1, out: "" });
 });
 
