@@ -116,6 +116,7 @@ export const adminCommands = [
   { name: "zabstate", answersUnserved: "http", fields: zabState },
   // Apache does not have the following four-letter words.
   { word: "wchl", text: (view) => listWatchesByPath(view, "child") },
+  { word: "traf", text: (view) => `${JSON.stringify(view.traffic())}\n` },
   { word: "apiv", text: apiv },
   { word: "ftfl", text: ftfl },
   { word: "lgif", text: lgif },

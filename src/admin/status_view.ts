@@ -57,6 +57,28 @@ export interface WatchCounts {
   readonly watches: number;
 }
 
+/** The requests of one kind that a client has sent for a path, since the row was made. */
+export interface TrafficRow {
+  /** A row that is dropped and made again has a new id. */
+  readonly id: number;
+  /** The address, followed by the logins. */
+  readonly client: string;
+  readonly operation: string;
+  readonly path: string;
+  readonly requests: number;
+  /** Of the requests and their replies. */
+  readonly bytes: number;
+  readonly errors: number;
+}
+
+/** What one process has counted for `traf`. */
+export interface TrafficStatus {
+  /** A random number, which changes whenever the process begins to count. */
+  readonly id: number;
+  readonly countedMs: number;
+  readonly rows: readonly TrafficRow[];
+}
+
 /** Limits and usage of a quota. Each limit is the hard limit if set, else the soft limit, else -1. */
 export interface QuotaStatus {
   /** First part of the quota's path. */
@@ -281,6 +303,8 @@ export interface StatusView {
   dataWatchCounts(): WatchCounts;
   dataWatchesBySession(): Iterable<readonly [sessionId: SessionId, paths: Iterable<string>]>;
   watchesByPath(kind: "data" | "child"): Iterable<readonly [path: string, sessionIds: Iterable<SessionId>]>;
+  /** The counts of each process. A call makes the server count requests for the next 30 s. */
+  traffic(): readonly TrafficStatus[];
   /** True if everybody may list each ancestor of this path that exists. */
   isPublic(path: string): boolean;
   quotas(): Iterable<QuotaStatus>;

@@ -4,6 +4,8 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import type { AuthProvider } from "./auth_provider.ts";
 
 const noCredential = new Uint8Array();
+const loginsShownMax = 8;
+const loginsLengthMax = 100;
 
 /**
  * Decides what a client may do, by its ids and the ACLs of znodes. Also checks new ACLs before they are
@@ -38,6 +40,15 @@ export class Access {
 
   provider(scheme: string): AuthProvider | undefined {
     return this.#providers.get(scheme);
+  }
+
+  /** @returns The user names of a client, such as `bob,CN=app`; "" without a login. Long lists are cut. */
+  describeLogins(ids: readonly AuthId[]): string {
+    const text = ids.values().flatMap(({ scheme, id }) => {
+      const provider = this.#providers.get(scheme ?? "");
+      return provider === undefined || scheme === "ip" ? [] : [provider.loginOf(id ?? "")];
+    }).take(loginsShownMax).toArray().join(",");
+    return text.length > loginsLengthMax ? `${text.slice(0, loginsLengthMax)}…` : text;
   }
 
   /** @returns True if a client with these ids has at least one of the permissions `perms`. */

@@ -32,4 +32,9 @@ export abstract class AuthProvider {
   userOf(id: string): string {
     return id;
   }
+
+  /** @returns The user's name for operators. It never contains a secret. */
+  loginOf(id: string): string {
+    return this.userOf(id);
+  }
 }

@@ -40,6 +40,12 @@ export class DigestAuth extends AuthProvider {
   override userOf(id: string): string {
     return id.split(":", 1)[0];
   }
+
+  /** A credential without a colon is a bare password, and the id has all of it in place of the user. */
+  override loginOf(id: string): string {
+    const user = this.userOf(id);
+    return id === computeDigestId(this.#hasher, this.#settings.algorithm, user) ? "***" : user;
+  }
 }
 
 /** @returns The id for `user:password`. The first colon ends the user's name. */

@@ -48,6 +48,10 @@ export const OpCode = {
 
 export type OpCode = (typeof OpCode)[keyof typeof OpCode];
 
+export const opCodeNames: ReadonlyMap<number, string> = new Map(
+  Object.entries(OpCode).map(([name, code]) => [code, name]),
+);
+
 /** Reserved xids in the headers of requests and replies. */
 export const Xid = {
   notification: -1,

@@ -31,6 +31,7 @@ type StatusHub = Pick<
   | "memory"
   | "metrics"
   | "role"
+  | "traffic"
   | "tree"
   | "watches"
 >;
@@ -119,6 +120,7 @@ export function readStatus(options: StatusOptions, ensemble: EnsembleStatus | un
     *watchesByPath(kind) {
       for (const [path, watchers] of watches.byPath(kind)) yield [path, Array.from(watchers, sessionOf)];
     },
+    traffic: () => [hub.traffic.read(world.random)],
     isPublic: (path) => isPublic(path, options),
     quotas: () => readQuotas(hub),
     digestDiffers: tree.digestAudit.contradiction !== null,

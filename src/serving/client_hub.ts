@@ -31,10 +31,12 @@ import { EventFrames } from "./event_frames.ts";
 import { EventLoopTurn } from "./event_loop_turn.ts";
 import { FlowControl } from "./flow_control.ts";
 import { HeldConnections, type HoldOrReason } from "./held_connections.ts";
+import { LostClients } from "./lost_clients.ts";
 import { OutBuffers } from "./out_buffers.ts";
 import type { HubWorkers, Role } from "./role.ts";
 import { SessionLeases } from "./session_leases.ts";
 import { PendingConnectRequests } from "./pending_connect_requests.ts";
+import { Traffic } from "./traffic.ts";
 import { WordAnswers } from "./word_answers.ts";
 import { WriteBodies } from "./write_bodies.ts";
 
@@ -80,6 +82,7 @@ export class ClientHub implements DatabaseEffects {
   readonly held: HeldConnections;
   readonly leases: SessionLeases;
   readonly words: WordAnswers;
+  readonly traffic: Traffic;
   /** Null without `audit.enable`. */
   readonly audit: AuditLog | null;
   readonly outBuffers: OutBuffers;
@@ -99,6 +102,7 @@ export class ClientHub implements DatabaseEffects {
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
   readonly #options: ClientHubOptions;
   readonly #watchSweep: Alarm;
+  readonly #lostClients: LostClients;
   readonly #pendingConnectRequests: PendingConnectRequests;
   #role: Role | null = null;
   #servesClients = true;
@@ -141,6 +145,8 @@ export class ClientHub implements DatabaseEffects {
     this.audit = config.audit ? new AuditLog(options.logger, options.access) : null;
     this.flow = new FlowControl(options);
     this.words = new WordAnswers(this, clock);
+    this.traffic = new Traffic(clock, this.turn, options.access);
+    this.#lostClients = new LostClients(options);
     this.#watchSweep = new Alarm(clock, sweepPauseMs, () => {
       this.watches.sweep(sweptAtOnce);
       this.#sweepSoon();
@@ -259,6 +265,7 @@ export class ClientHub implements DatabaseEffects {
     this.held.closeAll("the server is stopping");
     this.clients.stop();
     this.leases.stop();
+    this.traffic.stop();
     this.turn.soon.cancel();
     this.#watchSweep.cancel();
     this.#onTurnEnd();
@@ -334,6 +341,7 @@ export class ClientHub implements DatabaseEffects {
     this.connections.remove(connection);
     this.leases.onDisconnected(connection);
     this.clients.onDisconnected(connection);
+    if (!this.admission.isStopping) this.#lostClients.onDisconnected(connection);
   }
 
   #sweepSoon(): void {

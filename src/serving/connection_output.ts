@@ -19,7 +19,7 @@ import type { TimeSlice } from "./time_slice.ts";
 const earlyBytes = 16 * 1024;
 
 /** Size of a reply's header: length, xid, zxid, error. */
-const replyHeaderBytes = 20;
+export const replyHeaderBytes = 20;
 
 export type ConnectionOutputHost = Pick<ClientHub, "memory" | "metrics" | "outBuffers" | "turn">;
 

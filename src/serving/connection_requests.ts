@@ -17,7 +17,7 @@ import type { ClientHub } from "./client_hub.ts";
 import { ClientLogin } from "./client_login.ts";
 import { ClientRequest } from "./client_request.ts";
 import type { Connection } from "./connection.ts";
-import type { ConnectionOutput } from "./connection_output.ts";
+import { type ConnectionOutput, replyHeaderBytes } from "./connection_output.ts";
 import { LongRead, longReadFromBytes, type LongRequest } from "./long_read.ts";
 
 /** Memory used by an auth id in bytes, excluding its text. */
@@ -38,6 +38,7 @@ export type ConnectionRequestsHost = Pick<
   | "metrics"
   | "submitSync"
   | "submitWrite"
+  | "traffic"
   | "tree"
   | "turn"
   | "watches"
@@ -51,6 +52,8 @@ export type ConnectionRequestsHost = Pick<
 export class ConnectionRequests {
   /** True after a request that ends the connection. Later requests are ignored. */
   isOver = false;
+  /** True once the client has sent a closeSession. */
+  hasCloseSession = false;
   /** Bytes of the reads that wait for an earlier write, and of the ids that the client has added. */
   heldBytes = 0;
   /** Estimated total size of the replies to the waiting reads, in bytes. */
@@ -154,17 +157,18 @@ export class ConnectionRequests {
     const host = this.#host;
     const connection = this.#connection;
     if (code !== OpCode.auth && code !== OpCode.sasl && !host.admission.mayServe(connection.authIds)) {
-      return this.#answer(xid, code, ErrorCode.sessionClosedRequireSaslAuth);
+      return this.#countAndAnswer(xid, code, ErrorCode.sessionClosedRequireSaslAuth);
     }
     if (op === undefined) return this.#onPingOrLogin(xid, code);
     if (this.#isNew) this.#onFirstRequest(code);
-    // A local session ends without a txn.
-    if (code === OpCode.closeSession && connection.session!.isLocal) {
-      return this.#answer(xid, code, ErrorCode.ok);
+    if (code === OpCode.closeSession) {
+      this.hasCloseSession = true;
+      // A local session ends without a txn.
+      if (connection.session!.isLocal) return this.#countAndAnswer(xid, code, ErrorCode.ok);
     }
     if (op.kind === "write") return this.#onWrite(op, xid);
     if (code === OpCode.sync) {
-      if (host.isReadOnly) return this.#answer(xid, code, ErrorCode.notReadOnly);
+      if (host.isReadOnly) return this.#countAndAnswer(xid, code, ErrorCode.notReadOnly);
       if (host.asksForSync) return this.#onSync(op, xid, bytes.slice(start + 8, end));
     }
     if (code === OpCode.multiRead && connection.isClickHouse && end - start >= longReadFromBytes) {
@@ -172,6 +176,19 @@ export class ConnectionRequests {
     }
     if (this.pendingCount > 0) return this.#queueRead(op, xid, bytes.slice(start + 8, end));
     this.#read(op, xid, host.turn.nowMs);
+  }
+
+  /** Answers a request without executing it. The reader is at its body. */
+  #countAndAnswer(xid: number, code: number, error: ErrorCode): void {
+    this.#host.traffic.counts?.onAnswered(
+      this.#connection,
+      code,
+      this.#reader,
+      this.#reader.position,
+      0,
+      error,
+    );
+    this.#answer(xid, code, error);
   }
 
   #queueRead(op: ReadOp, xid: number, body: Uint8Array): void {
@@ -190,6 +207,7 @@ export class ConnectionRequests {
           `and the total limit is ${this.#host.memory.bytesMaxOf("longReads")}`
         : `it has ${length} bytes, and jute.maxbuffer is ${this.#host.frameBytesMax}`,
     );
+    this.#host.traffic.counts?.onTooLarge(this.#connection, code, body, length);
     // ClickHouse expects the error of a multi in the per-operation results.
     const results = body && encodeRefusedMulti(body, ErrorCode.badArguments);
     this.#answer(xid, code, results === null ? ErrorCode.badArguments : ErrorCode.ok, results);
@@ -215,7 +233,9 @@ export class ConnectionRequests {
       if (read.problem !== null) connection.onTooLarge(read.problem);
       const { xid, code, receivedMs } = request;
       const zxid = connection.tree.lastProcessedZxid;
-      const at = out.beginReply(xid, zxid, read.problem === null ? ErrorCode.ok : ErrorCode.badArguments);
+      const error = read.problem === null ? ErrorCode.ok : ErrorCode.badArguments;
+      const at = out.beginReply(xid, zxid, error);
+      this.#host.traffic.counts?.onDone(request, error, read.replyBytes);
       this.#host.metrics.readLatency.record(out.endReply(at, code, xid, zxid, receivedMs, read.replyBytes));
     }
     if (read.hasPortion) out.writer.raw(read.takePortion());
@@ -229,6 +249,7 @@ export class ConnectionRequests {
   #onLongRead(xid: number, body: Uint8Array): void {
     const request = this.#makeRequest(multiRead, xid, null);
     request.isAwaited = true;
+    this.#host.traffic.counts?.onPending(this.#connection, request, new JuteReader(body));
     this.#long = { request, read: new LongRead(body, this.#host.memory) };
     this.#addPending(request);
   }
@@ -242,6 +263,7 @@ export class ConnectionRequests {
     const connection = this.#connection;
     // Audit first: the change counts even if the client has disconnected.
     this.#host.audit?.onWriteDone(connection, request, error, body.view());
+    this.#host.traffic.counts?.onDone(request, error, body);
     this.#host.writeBodies?.release(request);
     // The connection is closing. Send nothing, since replies must not skip a request.
     if (!connection.isConnected) return;
@@ -332,6 +354,7 @@ export class ConnectionRequests {
   #onWrite(op: WriteOp, xid: number): void {
     const request = this.#makeRequest(op, xid, null);
     this.#host.writeBodies?.keep(request, this.#reader);
+    this.#host.traffic.counts?.onPending(this.#connection, request, this.#reader);
     const error = this.#submit(op, request, this.#reader);
     if (error === ErrorCode.ok) this.#addPending(request);
     else this.#answer(xid, op.code, error);
@@ -348,6 +371,7 @@ export class ConnectionRequests {
     }
     if (error !== ErrorCode.ok) {
       this.#host.audit?.onWriteDone(this.#connection, request, error, new Uint8Array(0));
+      this.#host.traffic.counts?.onDone(request, error, 0);
       this.#host.writeBodies?.release(request);
     }
     return error;
@@ -463,11 +487,14 @@ export class ConnectionRequests {
     const output = this.#out;
     const out = output.writer;
     const zxid = this.#connection.tree.lastProcessedZxid;
+    const start = this.#reader.position;
+    const { counts } = this.#host.traffic;
     let latencyMs: number;
     if (op.code === OpCode.setWatches || op.code === OpCode.setWatches2) {
       // Missed watch events are sent before the reply, which has no body.
       const bytesBefore = this.#host.watches.bytes;
       const error = this.#execute(op, out);
+      counts?.onAnswered(this.#connection, op.code, this.#reader, start, 0, error);
       if (this.#host.watches.bytes > bytesBefore) this.#connection.onWatchesRestored();
       if (!this.#connection.isConnected) return;
       latencyMs = output.endReply(output.beginReply(xid, zxid, error), op.code, xid, zxid, receivedMs);
@@ -483,6 +510,14 @@ export class ConnectionRequests {
         error = this.#onReplyBuildFailed();
       }
       if (error !== ErrorCode.ok) output.failReply(at, error);
+      counts?.onAnswered(
+        this.#connection,
+        op.code,
+        this.#reader,
+        start,
+        out.sizeFrom(at) - replyHeaderBytes,
+        error,
+      );
       latencyMs = output.endReply(at, op.code, xid, zxid, receivedMs);
     }
     this.#host.metrics.readLatency.record(latencyMs);

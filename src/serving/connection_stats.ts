@@ -15,6 +15,8 @@ export class ConnectionStats {
   lastLatencyMs = 0;
   minLatencyMs = Infinity;
   maxLatencyMs = 0;
+  /** When traffic.ts last took a request of this connection into its sample for certain, monotonic ms. */
+  countedMs = -Infinity;
   #latencyMsSum = 0;
   #replies = 0;
 

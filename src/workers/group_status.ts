@@ -1,7 +1,7 @@
 import { type MetricsShare, ServerMetrics } from "../metrics/server_metrics.ts";
 import type { FourLetterWord } from "../admin/four_letter_words.ts";
 import type { LimitUse } from "../admin/limit_table.ts";
-import type { ConnectionStatus, ExpirySet, StatusView } from "../admin/status_view.ts";
+import type { ConnectionStatus, ExpirySet, StatusView, TrafficStatus } from "../admin/status_view.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 
 /**
@@ -21,6 +21,7 @@ export interface StatusShare {
   readonly connectionExpirySets: readonly ExpirySet<ConnectionStatus>[];
   readonly dataWatchesBySession: readonly (readonly [SessionId, readonly string[]])[];
   readonly childWatchesByPath: readonly (readonly [string, readonly SessionId[]])[];
+  readonly traffic: readonly TrafficStatus[];
 }
 
 /** The result of a worker's comparisons of its tree with the digests in txns. */
@@ -36,7 +37,7 @@ const listsWatches: ReadonlySet<FourLetterWord> = new Set(["wchs", "wchc", "wchp
  * Four-letter words whose reply covers all processes of a server. The main process answers the rest alone.
  */
 export const groupWords: ReadonlySet<FourLetterWord> = new Set(
-  [...listsConnections, ...listsWatches, "wchl", "crst", "dump", "mntr", "srst", "srvr"] as const,
+  [...listsConnections, ...listsWatches, "wchl", "crst", "dump", "mntr", "srst", "srvr", "traf"] as const,
 );
 
 /** @returns The contribution of this process to the reply to `word`. */
@@ -59,6 +60,7 @@ export function makeStatusShare(view: StatusView, word: FourLetterWord): StatusS
     childWatchesByPath: word === "wchl"
       ? Array.from(view.watchesByPath("child"), ([path, sessions]) => [path, [...sessions]] as const)
       : [],
+    traffic: word === "traf" ? view.traffic() : [],
   };
 }
 
@@ -110,6 +112,7 @@ export function mergeStatusShares(main: StatusView, shares: readonly StatusShare
     },
     dataWatchesBySession,
     watchesByPath: (kind) => groupWatchesByPath(main, shares, kind),
+    traffic: () => [...main.traffic(), ...shares.flatMap((share) => share.traffic)],
   };
 }
 

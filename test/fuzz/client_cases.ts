@@ -411,6 +411,7 @@ const words: ClientCase = async ({ target, random }) => {
     "wchs",
     "wchc",
     "wchp",
+    "traf",
     "envi",
     "conf",
     "stmk",

@@ -221,7 +221,20 @@ export class HubBench {
       return readStatus(parts, undefined);
     };
     this.hub.words.settings = new FourLetterSettings(
-      new Set(["ruok", "srvr", "stat", "mntr", "cons", "dump", "isro", "wchs", "wchc", "wchp", "ftfl"]),
+      new Set([
+        "ruok",
+        "srvr",
+        "stat",
+        "mntr",
+        "cons",
+        "dump",
+        "isro",
+        "wchs",
+        "wchc",
+        "wchp",
+        "ftfl",
+        "traf",
+      ]),
       { resetConnectionStats: () => {} },
     );
   }

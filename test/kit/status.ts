@@ -107,6 +107,7 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
     snapshotDirBytes: () => 457,
     logDirBytes: () => 67109337,
     firstLoggedZxid: () => 0x100000001,
+    traffic: () => [],
     keeperFeatures: () => [["filtered_list", true], ["check_stat", false]],
     ...more,
   };

@@ -1,12 +1,11 @@
 import type { Acl } from "../../../src/protocol/acl.ts";
-import { OpCode } from "../../../src/protocol/op_code.ts";
+import { OpCode, opCodeNames } from "../../../src/protocol/op_code.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
 import type { TxnBody, TxnHeader } from "../../../src/protocol/txn.ts";
 import { lookUpTxnType } from "../../../src/protocol/txn_types.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { showData, showText } from "../../lib/kit/text/show.ts";
 
-const names = new Map<number, string>(Object.entries(OpCode).map(([name, code]) => [code, name]));
 const times = new Intl.DateTimeFormat("en-US", { dateStyle: "short", timeStyle: "long" });
 
 /**
@@ -22,7 +21,7 @@ export function formatTxnLine(header: TxnHeader, txn: TxnBody): string {
 }
 
 function formatTxnType(type: number): string {
-  return names.get(type) ?? `unknown ${type}`;
+  return opCodeNames.get(type) ?? `unknown ${type}`;
 }
 
 /** Apache prints these txn types as Jute records, and the others in a custom format. */

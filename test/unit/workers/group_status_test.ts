@@ -15,7 +15,7 @@ import type { StatusView } from "../../../src/admin/status_view.ts";
 import { connectionOf, statusOf } from "../../kit/status.ts";
 
 const settings = new FourLetterSettings(
-  new Set(["cons", "dump", "mntr", "srvr", "wchc", "wchl", "wchp", "wchs"]),
+  new Set(["cons", "dump", "mntr", "srvr", "traf", "wchc", "wchl", "wchp", "wchs"]),
   {
     resetConnectionStats() {},
   },
@@ -44,6 +44,7 @@ function workerOf(sessionId: bigint, paths: readonly string[]): StatusView {
       paths: paths.length,
       watches: paths.length,
     }),
+    traffic: () => [{ id: Number(sessionId), countedMs: 0, rows: [] }],
     dataWatchesBySession: () => [[sessionId, paths]],
     watchesByPath: () => paths.map((path) => [path, [sessionId]]),
   });
@@ -85,6 +86,11 @@ describe("a server of three processes", () => {
     expect(ask("dump")).toContain(
       "Sets (3)/(5):\n1 expire at Sat Nov 21 00:00:00 UTC 2026:\n\tip: /127.0.0.1:400",
     );
+  });
+
+  test("traf has the counts of each process, and no other word makes a worker count", () => {
+    expect(JSON.parse(ask("traf"))).toMatchObject([{ id: 7 }, { id: 8 }]);
+    expect(makeStatusShare(workers[0], "mntr").traffic).toEqual([]);
   });
 
   test("a path that is watched in several processes is one path", () => {
