@@ -54,7 +54,7 @@ function computeIntervalMean(
   return count > 0 && sum >= 0 ? roundToTwoDecimals(sum / count) : undefined;
 }
 
-function roundToTwoDecimals(value: number): number {
+export function roundToTwoDecimals(value: number): number {
   return Math.round(value * 100) / 100;
 }
 

@@ -7,9 +7,10 @@ import {
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
 
 const more = `
-It sends the four-letter words srvr, mntr, cons and dirs to each server, Zoon's or Apache's. Without
--s it asks the servers in ZOON_SERVER, your running "zoon ensemble", the
-members in the installed zoo.cfg, or else 127.0.0.1:2181. Press q or Ctrl-C to quit.
+It sends the four-letter words srvr, mntr, cons and dirs to each server, Zoon's or Apache's. Zoon's
+servers also get traf, which tells who sends which requests for which paths. Without -s it asks the
+servers in ZOON_SERVER, your running "zoon ensemble", the members in the installed zoo.cfg, or else
+127.0.0.1:2181. Press q or Ctrl-C to quit.
 
 If stdout is not a terminal, it measures one interval, prints the result and exits. With --json it
 prints one object per interval.

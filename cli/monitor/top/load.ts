@@ -1,6 +1,7 @@
 import { explainWaiting, type ServerEvidence } from "../../lib/status/server_evidence.ts";
 import { computePerSecond, computeServerRates, countLagTxns } from "../../lib/status/server_rates.ts";
 import { formatWaitReason } from "../../lib/status/waiting.ts";
+import { computeRequestLoads, type ServerTraffic } from "./traffic.ts";
 
 export type EnsembleLoad = ReturnType<typeof computeEnsembleLoad>;
 
@@ -16,6 +17,8 @@ export interface Measurement {
   /** Time of the measurement, from a monotonic clock. */
   readonly atMs: number;
   readonly servers: readonly ServerEvidence[];
+  /** In the order of {@link servers}. */
+  readonly traffic: readonly ServerTraffic[];
 }
 
 /** Compares two measurements of the same servers. Without an earlier one there are no rates. */
@@ -39,6 +42,7 @@ export function computeEnsembleLoad(earlier: Measurement | undefined, now: Measu
     servers,
     /** The busiest clients, busiest first. */
     clients: clients.slice(0, clientsMax),
+    requests: computeRequestLoads(earlier?.traffic ?? [], now.traffic),
   };
 }
 

@@ -27,10 +27,29 @@ const clientColumns: readonly Column[] = [
   { title: "last" },
 ];
 
-/** @returns One screen of lines: the ensemble, its servers, and as many clients as there is room for. */
+const requestColumns: readonly Column[] = [
+  { title: "client" },
+  { title: "request" },
+  { title: "path" },
+  { title: "req/s", right: true },
+  { title: "bytes/s", right: true },
+  { title: "errors/s", right: true },
+];
+
+interface ScreenOptions {
+  readonly width: number;
+  readonly rows: number;
+  readonly paint: Paint;
+  /** Width of the table of requests (default: {@link width}). */
+  readonly requestsWidth?: number;
+  /** Lines to show below the servers. */
+  readonly notes?: readonly string[];
+}
+
+/** @returns One screen: the ensemble, its servers, and as many requests and clients as there is room for. */
 export function formatLoadScreen(
   load: EnsembleLoad,
-  { width, rows, paint }: { width: number; rows: number; paint: Paint },
+  { width, rows, paint, requestsWidth = width, notes = [] }: ScreenOptions,
 ): string[] {
   const known = load.servers.filter(({ znodes }) => znodes !== undefined);
   const watches = known.reduce((sum, { watches = 0 }) => sum + watches, 0);
@@ -46,7 +65,15 @@ export function formatLoadScreen(
       [problem, sickness && explainSickness(sickness)].filter((text) => text !== undefined)
         .flatMap((text) => wrapText(`${server}: ${showText(text)}`, width))
     ).map((line) => truncateToWidth(line, width)),
+    ...notes.flatMap((note) => wrapText(note, width)),
   ];
+  // Each table has an empty line and its titles. The requests get two thirds of the rows, or what is left.
+  const shared = rows - lines.length - 4;
+  const forRequests = Math.max(Math.ceil(shared * 2 / 3), shared - load.clients.length);
+  if (forRequests > 0 && load.requests.length > 0) {
+    const cells = buildRequestRows(load.requests.slice(0, forRequests), requestsWidth);
+    lines.push("", ...formatTableLines(requestColumns, cells, { width: requestsWidth, paint }));
+  }
   const room = rows - lines.length - 2;
   if (room < 1 || load.clients.length === 0) return lines.slice(0, rows);
   const clients = load.clients.slice(0, room).map((client) => [
@@ -59,6 +86,30 @@ export function formatLoadScreen(
     client.lastRequest,
   ]);
   return [...lines, "", ...formatTableLines(clientColumns, clients, { width, paint })];
+}
+
+/** Cuts clients and paths so that the numbers fit. A path keeps its end, in which paths differ most. */
+function buildRequestRows(loads: EnsembleLoad["requests"], width: number): string[][] {
+  const rows = loads.map((load) => [
+    ...[load.client, load.operation, load.path].map(showText),
+    formatCountOrDash(load.requestsPerSecond),
+    formatBytes(load.bytesPerSecond),
+    formatCountOrDash(load.errorsPerSecond),
+  ]);
+  const widths = requestColumns.map(({ title }, column) =>
+    Math.max(title.length, ...rows.map((row) => Bun.stringWidth(row[column])))
+  );
+  const [clientWidth, , pathWidth] = widths;
+  const excess = Math.sumPrecise(widths) + 2 * (widths.length - 1) - width;
+  const room = clientWidth + pathWidth - excess;
+  const forClient = Math.min(clientWidth, Math.max(Math.floor(room / 2), room - pathWidth));
+  const reverse = (text: string) => [...text].reverse().join("");
+  return rows.map(([client, operation, path, ...numbers]) => [
+    truncateToWidth(client, forClient),
+    operation,
+    reverse(truncateToWidth(reverse(path), room - forClient)),
+    ...numbers,
+  ]);
 }
 
 function buildServerRow(load: ServerLoad) {

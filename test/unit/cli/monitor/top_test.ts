@@ -1,6 +1,7 @@
 /** What `zoon top` computes from two measurements. */
 import { expect, test } from "bun:test";
 import type { ServerEvidence } from "../../../../cli/lib/status/server_evidence.ts";
+import { askForTraffic } from "../../../../cli/monitor/top/traffic.ts";
 import { computeEnsembleLoad } from "../../../../cli/monitor/top/load.ts";
 
 function evidence(
@@ -41,6 +42,7 @@ const asking = " /10.0.0.9:6000[0](queued=0,recved=1,sent=0)";
 test("rates, means and lag come from the difference of two measurements", () => {
   const before = {
     atMs: 1000,
+    traffic: [],
     servers: [
       evidence("leader", {
         zxid: "0x100000010",
@@ -53,6 +55,7 @@ test("rates, means and lag come from the difference of two measurements", () => 
   };
   const now = {
     atMs: 3000,
+    traffic: [],
     servers: [
       evidence("leader", {
         zxid: "0x100000020",
@@ -81,10 +84,20 @@ test("rates, means and lag come from the difference of two measurements", () => 
 });
 
 test("without an earlier measurement, and after a new epoch, there is no rate", () => {
-  const old = { atMs: 0, servers: [evidence("leader", { zxid: "0x1000000ff", received: 1 })] };
-  const next = { atMs: 1000, servers: [evidence("leader", { zxid: "0x200000001", received: 2 })] };
+  const old = { atMs: 0, traffic: [], servers: [evidence("leader", { zxid: "0x1000000ff", received: 1 })] };
+  const next = {
+    atMs: 1000,
+    traffic: [],
+    servers: [evidence("leader", { zxid: "0x200000001", received: 2 })],
+  };
   expect(computeEnsembleLoad(undefined, next).requestsPerSecond).toBeUndefined();
   expect(computeEnsembleLoad(old, next).writesPerSecond).toBeUndefined();
+});
+
+test("Apache's servers are not asked for traf", async () => {
+  // A server that was asked at this port would be "unanswered".
+  const apache = evidence("leader", { zxid: "0x0", received: 0 });
+  expect(await askForTraffic({ host: "127.0.0.1", port: 0 }, apache, 1000)).toEqual([]);
 });
 
 test("a server without a leader says why", () => {
@@ -94,7 +107,9 @@ test("a server without a leader says why", () => {
     waiting_next: "start it",
   };
   const servers = [{ ...evidence("follower", { zxid: "0x0", received: 0, figures }), isServing: false }];
-  expect(computeEnsembleLoad({ atMs: 0, servers }, { atMs: 1000, servers }).servers[0]).toMatchObject({
+  expect(
+    computeEnsembleLoad({ atMs: 0, traffic: [], servers }, { atMs: 1000, traffic: [], servers }).servers[0],
+  ).toMatchObject({
     state: "looking",
     problem: "it waits for server 3. It has an empty disk. Next: start it",
   });
