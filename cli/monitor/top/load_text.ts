@@ -92,9 +92,9 @@ export function formatLoadScreen(
 function buildRequestRows(loads: EnsembleLoad["requests"], width: number): string[][] {
   const rows = loads.map((load) => [
     ...[load.client, load.operation, load.path].map(showText),
-    formatCountOrDash(load.requestsPerSecond),
+    formatRate(load.requestsPerSecond),
     formatBytes(load.bytesPerSecond),
-    formatCountOrDash(load.errorsPerSecond),
+    formatRate(load.errorsPerSecond),
   ]);
   const widths = requestColumns.map(({ title }, column) =>
     Math.max(title.length, ...rows.map((row) => Bun.stringWidth(row[column])))
@@ -125,6 +125,11 @@ function buildServerRow(load: ServerLoad) {
     formatCountOrDash(load.lagTxns),
     load.diskBytes === undefined ? "-" : formatBytes(load.diskBytes),
   ];
+}
+
+/** A rare error must not be rounded to 0. */
+function formatRate(perSecond: number): string {
+  return perSecond > 0 && perSecond < 0.5 ? "<1" : formatCountOrDash(perSecond);
 }
 
 /** @returns `12,345`; `-` if unknown. */

@@ -52,18 +52,18 @@ test("one line names the servers that refuse traf", () => {
 
 test("long and hostile texts leave the numbers on the screen, and the table fits its rows", () => {
   const rows = [
-    { ...row(1, `/${"long/".repeat(30)}end`, 900, 2_000_000), client: `10.0.0.1 CN=${"x".repeat(90)}` },
-    { ...row(2, "/a\x1b[2J\u202e", 90, 90, 90), client: "10.0.0.2 \x07" },
+    { ...row(1, `/${"long/".repeat(30)}end`, 9000, 20_000_000, 1), client: `10.0.0.1 CN=${"x".repeat(90)}` },
+    { ...row(2, "/a\x1b[2J\u202e", 900, 900, 900), client: "10.0.0.2 \x07" },
     ...Array.from({ length: 50 }, (_, index) => row(3 + index, `/p${index}`, 1, 1)),
   ];
   const load = computeEnsembleLoad(
     { atMs: 0, servers: [], traffic: [server(1, 0)] },
-    { atMs: 1000, servers: [], traffic: [server(1, 1000, ...rows)] },
+    { atMs: 1000, servers: [], traffic: [server(1, 10_000, ...rows)] },
   );
   const format = (rows: number) => formatLoadScreen(load, { width: 80, rows, paint: chooseStyler(false) });
   expect(format(24).slice(4, 7)).toEqual([
     "client                 request  path                   req/s   bytes/s  errors/s",
-    "10.0.0.1 CN=xxxxxxxx…  getData  …g/long/long/long/end    900    2.0 MB         0",
+    "10.0.0.1 CN=xxxxxxxx…  getData  …g/long/long/long/end    900    2.0 MB        <1",
     "10.0.0.2 \\x07          getData  /a\\x1b[2J\\xe2\\x80\\xae     90  90 bytes        90",
   ]);
   for (let rows = 1; rows < 30; rows++) expect(format(rows).length).toBeLessThanOrEqual(rows);
