@@ -8,3 +8,10 @@ export function dropNestedPaths(paths: readonly string[]): string[] {
     return path === "/" || !all.has("/");
   });
 }
+
+/** @returns The znodes strictly between the root and `path`, topmost first. */
+export function listAncestorPaths(path: string): string[] {
+  const parents: string[] = [];
+  for (let at = path.indexOf("/", 1); at > 0; at = path.indexOf("/", at + 1)) parents.push(path.slice(0, at));
+  return parents;
+}

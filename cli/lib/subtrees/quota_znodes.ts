@@ -5,6 +5,7 @@ import { withoutStat } from "../../../src/client/internals.ts";
 import { StatsTrack } from "../../../src/tree/stats_track.ts";
 import { failure } from "../kit/errors.ts";
 import { limitsName, quotaLimitsPath, quotaRoot } from "../kit/explain_refusal.ts";
+import { listAncestorPaths } from "./nested_paths.ts";
 import { listSubtree } from "./subtree.ts";
 
 const statsName = "zookeeper_stats";
@@ -44,10 +45,20 @@ export async function createQuota(client: ZooKeeper, path: string, limits: Stats
   await multi.commit();
 }
 
+/** Quotas cannot be nested. @throws {CliError} If an ancestor or a descendant has a quota. */
+export async function checkNoQuotaAround(
+  client: ZooKeeper,
+  path: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await checkNoQuotaAbove(client, path);
+  await checkNoQuotaBelow(client, path, signal);
+}
+
 /**
  * Gives the quota of a znode that was moved to its new path.
  *
- * @throws {CliError} A znode above or below that has a quota. The old one is removed all the same.
+ * @throws {CliError} A znode above or below that has a quota. The old one then stays.
  * @throws {ZkError}
  */
 export async function moveQuota(
@@ -57,11 +68,10 @@ export async function moveQuota(
   signal: AbortSignal,
 ): Promise<void> {
   const limits = await readRecord(client, quotaLimitsPath(from));
-  await removeQuotaZnodes(client, from);
-  await checkNoQuotaAbove(client, to);
-  await checkNoQuotaBelow(client, to, signal);
+  await checkNoQuotaAround(client, to, signal);
   if (await client.exists(quotaLimitsPath(to)) !== null) await removeQuotaZnodes(client, to);
   await createQuota(client, to, limits);
+  await removeQuotaZnodes(client, from);
 }
 
 /** Deletes a quota's limits and stats znodes, then those parents that have no other quota below them. */
@@ -85,13 +95,6 @@ export async function removeQuotaZnodes(client: ZooKeeper, path: string): Promis
 export async function readRecord(client: ZooKeeper, path: string): Promise<StatsTrack> {
   const { data } = await client.getData(path);
   return new StatsTrack(new TextDecoder().decode(data ?? new Uint8Array()));
-}
-
-/** @returns The znodes strictly between the root and `path`, topmost first. */
-function listAncestorPaths(path: string): string[] {
-  const parents: string[] = [];
-  for (let at = path.indexOf("/", 1); at > 0; at = path.indexOf("/", at + 1)) parents.push(path.slice(0, at));
-  return parents;
 }
 
 export function quotaStatsPath(path: string): string {

@@ -1,5 +1,6 @@
 /** Deletes whole subtrees, although others may change them meanwhile. */
 import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
+import { withChroot } from "../../../src/client/connection_string.ts";
 import { ifMissing } from "../../../src/client/errors.ts";
 import { failure } from "../kit/errors.ts";
 import { formatZkError } from "../kit/error_text.ts";
@@ -30,6 +31,15 @@ export interface DeleteOptions {
   readonly signal: AbortSignal;
   readonly onFound?: (count: number) => void;
   readonly onDeleted?: (count: number, of: number) => void;
+}
+
+/** For a dry run. @throws {CliError} If no server would delete this znode. */
+export function checkDeletable({ chroot }: ZooKeeper, path: string): void {
+  if (!/^\/zookeeper(\/config|\/quota)?$/.test(withChroot(chroot, path))) return;
+  throw failure(`${path} belongs to the server, and cannot be moved or deleted`, {
+    code: "BADARGUMENTS",
+    path,
+  });
 }
 
 /**

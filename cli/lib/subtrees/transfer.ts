@@ -3,6 +3,7 @@ import {
   ConnectionLossError,
   ErrorCode,
   MultiError,
+  NoChildrenForEphemeralsError,
   NodeExistsError,
   NoNodeError,
   ZkError,
@@ -20,10 +21,11 @@ import { findQuotas } from "./find_quotas.ts";
 import { toTargetZnode } from "./plans/pending_writes.ts";
 import { type Change, checkPlan, completePlan, type Plan, planCreation } from "./plans/plan.ts";
 import { showPath } from "./plans/plan_text.ts";
-import { moveQuota } from "./quota_znodes.ts";
+import { checkNoQuotaAround, moveQuota } from "./quota_znodes.ts";
 import { findNumberedParents } from "./sequence_counters.ts";
 import { joinSubtreePath, type ZnodeContent } from "./subtree.ts";
 import { dropEphemerals, type ZnodeCopy } from "./subtree_copy.ts";
+import { checkDeletable } from "./subtree_delete.ts";
 import { walk } from "./walk.ts";
 
 export interface TransferRequest {
@@ -37,7 +39,7 @@ export interface Transfer extends TransferRequest {
   readonly nodes: readonly ZnodeCopy[];
   /** Number of ephemeral znodes that are left out. */
   readonly skipped: number;
-  /** The znodes that have a quota, relative to `from`. */
+  /** The znodes whose quota moves along, relative to `from`. */
   readonly quotas: readonly string[];
   readonly plan: Plan;
   /** The deletes of a move that does not fit into one transaction. They follow the plan. */
@@ -53,7 +55,7 @@ export function checkMovePaths(from: string, to: string): void {
   }
 }
 
-/** @throws {CliError} If the znode exists. @throws {NoNodeError} If its parent does not. */
+/** @throws {CliError} If the znode exists. @throws {ZkError} If its parent is missing or ephemeral. */
 export async function checkNewPath(client: ZooKeeper, path: string, more = ""): Promise<void> {
   // A read can be refused where the create is allowed.
   const [own, parent] = await Promise.all(
@@ -61,6 +63,9 @@ export async function checkNewPath(client: ZooKeeper, path: string, more = ""): 
   );
   if (own) throw failure(`${path} already exists${more}`, { code: "NODEEXISTS", path });
   if (parent === null) throw new NoNodeError(ErrorCode.noNode, { op: "create", path });
+  if (parent?.ephemeralOwner) {
+    throw new NoChildrenForEphemeralsError(ErrorCode.noChildrenForEphemerals, { op: "create", path });
+  }
 }
 
 /** @param all The subtree at `from`. @throws {CliError} If the transfer is refused. @throws {ZkError} */
@@ -71,6 +76,7 @@ export async function planTransfer(
 ): Promise<Transfer> {
   const { op, from, to } = request;
   const isMove = op === "move";
+  if (isMove) checkDeletable(client, from);
   const nodes = dropEphemerals(all);
   const ephemeral = all.find(({ stat }) => stat.ephemeralOwner !== 0n);
   if (ephemeral !== undefined && (isMove || nodes.length === 0)) {
@@ -92,10 +98,13 @@ export async function planTransfer(
   const plan = laterDeletes.length > 0 ? await planCreation(client, to, nodes) : whole;
   await checkPlan(client, plan);
   if (isMove) refuseLostCounter(request, nodes, plan);
-  const [quotas, skipped] = [await findQuotas(client, from), all.length - nodes.length];
+  const [found, skipped] = [await findQuotas(client, from), all.length - nodes.length];
+  // A session with a chroot cannot write quotas.
+  const [quotas, leftOut] = isMove && client.chroot === "" ? [found, []] : [[], found];
+  for (const path of quotas) await refuseLostQuota(client, request, path);
   const warnings = [
     ...plan.warnings,
-    ...describeSkippedQuotas(from, isMove ? [] : quotas),
+    ...describeSkippedQuotas(from, leftOut),
     ...describeSkippedEphemerals(skipped),
   ];
   if (nodes.some(({ kind }) => kind === undefined)) {
@@ -104,6 +113,22 @@ export async function planTransfer(
     );
   }
   return { op, from, to, nodes, skipped, quotas, plan, laterDeletes, warnings };
+}
+
+async function refuseLostQuota(
+  client: ZooKeeper,
+  { from, to }: TransferRequest,
+  relativePath: string,
+): Promise<void> {
+  const [source, target] = [from, to].map((root) => joinSubtreePath(root, relativePath));
+  await checkNoQuotaAround(client, target, new AbortController().signal).catch((error: unknown) => {
+    if (!(error instanceof CliError)) throw error;
+    throw failure(
+      `The quota of ${source} cannot be moved: ${error.message}, and quotas cannot be nested. ` +
+        "Nothing was moved. Remove one of them with the shell's delquota first",
+      { code: error.code, path: source },
+    );
+  });
 }
 
 /** Without its counter, the next item of a queue would be sorted before the waiting ones. */
@@ -126,7 +151,7 @@ export async function applyTransfer(
   transfer: Transfer,
   options: ApplyOptions,
 ): Promise<void> {
-  const { op, from, to, plan, laterDeletes, quotas } = transfer;
+  const { from, to, plan, laterDeletes, quotas } = transfer;
   await write(client, plan, options, describeRemedy(transfer)).catch((error: Error) => {
     // If the first create was refused, nothing was written, and the destination is at fault.
     const stop = error.cause;
@@ -135,7 +160,7 @@ export async function applyTransfer(
       : error;
   });
   if (laterDeletes.length > 0) await deleteSource(client, transfer, options);
-  for (const path of op === "move" ? quotas : []) {
+  for (const path of quotas) {
     await moveQuotaOrWarn(client, joinSubtreePath(from, path), joinSubtreePath(to, path), options);
   }
 }
@@ -221,7 +246,6 @@ async function moveQuotaOrWarn(
   { signal, onLoss }: ApplyOptions,
 ): Promise<void> {
   const notMoved = (why: string) => onLoss?.(`The quota of ${from} was not moved to ${to}: ${why}`);
-  if (client.chroot !== "") return notMoved("use setquota and delquota without a chroot");
   try {
     await moveQuota(client, from, to, signal);
   } catch (error) {

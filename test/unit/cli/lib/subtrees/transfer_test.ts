@@ -146,3 +146,16 @@ describe("the sequence counter", () => {
     }]);
   });
 });
+
+test.each([
+  ["setquota -n 9 /team", "/team/app/a has a parent /team which has a quota"],
+  ["create -p /team/app/a/x\nsetquota -n 9 /team/app/a/x\ndeleteall /team/app", "has a child /team/app/a/x"],
+])("a move is refused if it would lose a quota, after %p", async (script, reason) => {
+  const server = await new ImportServer().plant({ ...source, "/team": [""] });
+  expect((await server.run(`setquota -N 5 /app/a\n${script}`)).code).toBe(0);
+  const before = server.read();
+  const { code, err } = await server.run("mv /app /team/app");
+  expect([code, server.read()]).toEqual([1, before]);
+  expect(err).toContain(reason);
+  expect((await server.run("delquota /app/a\nmv /app /team/app")).code).toBe(0);
+});
