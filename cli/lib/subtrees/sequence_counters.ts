@@ -9,6 +9,7 @@
 import { ConnectionLossError, NoNodeError, type Stat, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { withoutStat } from "../../../src/client/internals.ts";
 import { childPath, parentPath } from "../../../src/protocol/path.ts";
+import { counterStepName } from "../kit/counter_step.ts";
 import { interrupted } from "../kit/errors.ts";
 import { showText } from "../kit/text/show.ts";
 import { formatShortList } from "./plans/plan_text.ts";
@@ -27,8 +28,6 @@ const countersInFlight = 16;
 
 /** Maximum number of counters listed in the message that counters were not kept. */
 const namedMax = 5;
-
-const stepName = "zoon-advances-the-sequence-counter";
 
 /** A counter to advance. Each step is a create and a delete. */
 export interface Counter {
@@ -186,7 +185,7 @@ async function advance(
 ): Promise<boolean> {
   const stat = await client.exists(path);
   const steps = stat === null ? 0 : to - Math.max(from, nextSequenceNumber(stat));
-  const child = childPath(path, stepName);
+  const child = childPath(path, counterStepName);
   // A step is two operations.
   const stepBytes = 2 * Buffer.byteLength(client.chroot + child);
   const stepsPerMulti = Math.min(multiStepsMax, Math.ceil(multiBytesMax / stepBytes));

@@ -26,6 +26,11 @@ export function* listZnodes(tree: DataTree, path: string): Generator<ZnodeConten
   }
 }
 
+/** @param path A znode of the tree that is not ephemeral. */
+export function readZnodeAt(tree: DataTree, path: string): ZnodeContent {
+  return readZnodeContent(tree, tree.store.findPath(path), "")!;
+}
+
 /** @returns The znode's content; null if the znode is ephemeral. */
 export function readZnodeContent(
   { store, acls }: DataTree,

@@ -14,6 +14,7 @@ import { silentLogger } from "../../../../src/base/log.ts";
 import { listByZxid } from "../../../../src/storage/file_names.ts";
 import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
 import { lacksTxns } from "../../../../src/storage/log/log_reader.ts";
+import { counterStepName } from "../../kit/counter_step.ts";
 import { findPlaceInLogs } from "./time_search.ts";
 
 /** A change of one znode, from the txn log. */
@@ -45,6 +46,7 @@ export interface HistorySearch {
 /**
  * Searches all logs of a directory for changes of a znode, oldest first. The logs go back to the oldest
  * snapshot that was not purged. On a member of an ensemble the newest txns may not be committed yet.
+ * The steps that advance a sequence counter are left out.
  *
  * @throws {CorruptLogError | DiskError}
  */
@@ -54,7 +56,8 @@ export function* readChanges(search: HistorySearch): Generator<ZnodeChange> {
   using reader = new LogFileReader({ disk, logger: silentLogger });
   const pathBytes = new TextEncoder().encode(path);
   const prefix = path === "/" ? "/" : `${path}/`;
-  const isWanted = (changed: string) => changed === path || (below && changed.startsWith(prefix));
+  const isWanted = (changed: string) =>
+    (changed === path || (below && changed.startsWith(prefix))) && !changed.endsWith(`/${counterStepName}`);
   let newest: Zxid = -1;
   let hasBegun = false;
   const since = sinceMs > 0 ? findPlaceInLogs(disk, logs, sinceMs - 1) : { zxid: null, firstLog: 0 };

@@ -10,11 +10,17 @@ import { progressLine } from "../../server_data/reading_progress.ts";
 import type { Change, Plan } from "./plan.ts";
 import { formatPlanId, identifyPlan, requireMatchingPlanId } from "./plan_id.ts";
 import { describeDryRun, formatStep, summarizeSteps } from "./plan_text.ts";
-import { applyRestore, checkRestore, planRestore, type RestoreOptions } from "./restore_subtree.ts";
+import {
+  applyRestore,
+  checkRestore,
+  findMissingParents,
+  planRestore,
+  type RestoreOptions,
+  withParents,
+} from "./restore_subtree.ts";
 import { showSteps } from "./show_plan.ts";
 import { describeLowQueues } from "../sequence_counters.ts";
-import type { ZnodeContent } from "../subtree.ts";
-import { listZnodes, readZnodeContent } from "../tree_znodes.ts";
+import { listZnodes, readZnodeAt } from "../tree_znodes.ts";
 
 /** A subtree to restore. Both paths are without the client's chroot. */
 export interface RestoredPath {
@@ -49,7 +55,12 @@ export async function restorePath(
   const parents = to === undefined ? await findMissingParents(client, path) : [];
   const first = parents[0] ?? to ?? path;
   const subtree = listZnodes(tree, withChroot(client.chroot, path));
-  const znodes = withParents(tree, client.chroot, parents, subtree, (to ?? path).slice(first.length));
+  const znodes = withParents(
+    parents,
+    to ?? path,
+    subtree,
+    (parent) => readZnodeAt(tree, withChroot(client.chroot, parent)),
+  );
   const { dryRun = false, json } = flags;
   const output = new LineOutput();
   if (dryRun) writeErr(`${describeDryRun(servers, client.chroot)}\n`);
@@ -136,32 +147,4 @@ function* showPlan(plan: Plan, { json, showData }: PlanFlags): Generator<string>
     exposed: plan.exposed,
   });
   yield `${formatPlanId(id)}\n${summarizeSteps(steps, "planned")}\n`;
-}
-
-/** @returns The znodes above a path that do not exist, the topmost first. */
-async function findMissingParents(client: ZooKeeper, path: string): Promise<string[]> {
-  const parents: string[] = [];
-  for (let slash = path.lastIndexOf("/"); slash > 0; slash = path.lastIndexOf("/", slash - 1)) {
-    const parent = path.slice(0, slash);
-    if (await client.exists(parent) !== null) break;
-    parents.unshift(parent);
-  }
-  return parents;
-}
-
-/** @param place The path of the subtree, relative to the topmost parent. */
-function* withParents(
-  tree: DataTree,
-  chroot: string,
-  parents: readonly string[],
-  subtree: Iterable<ZnodeContent>,
-  place: string,
-): Generator<ZnodeContent> {
-  for (const parent of parents) {
-    const ref = tree.store.findPath(withChroot(chroot, parent));
-    yield readZnodeContent(tree, ref, parent.slice(parents[0].length))!;
-  }
-  for (const znode of subtree) {
-    yield { ...znode, relativePath: place + znode.relativePath };
-  }
 }

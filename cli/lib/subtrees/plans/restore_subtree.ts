@@ -4,13 +4,14 @@
  * It sends the difference as ordinary writes, which are replicated and logged, fire watches and need
  * permission. If it fails halfway, the same call continues from there.
  */
-import { NoNodeError, ZkError, type ZooKeeper } from "../../../../mod.ts";
+import { NoAuthError, NoNodeError, ZkError, type ZooKeeper } from "../../../../mod.ts";
 import { parentPath } from "../../../../src/protocol/path.ts";
 import { failure } from "../../kit/errors.ts";
 import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
 import { describeRefusal, explainApply } from "./explain_apply.ts";
 import { checkPlan, type Plan } from "./plan.ts";
 import { planChanges, type PlanOptions } from "./plan_changes.ts";
+import { listAncestorPaths } from "../nested_paths.ts";
 import type { ZnodeContent } from "../subtree.ts";
 
 export interface RestoreOptions
@@ -37,6 +38,31 @@ export async function planRestore(
     }
     throw await explainReadError(client, error);
   }
+}
+
+/** @returns The znodes above a path that do not exist, the topmost first. */
+export async function findMissingParents(client: ZooKeeper, path: string): Promise<string[]> {
+  const parents: string[] = [];
+  for (const parent of listAncestorPaths(path).reverse()) {
+    const stat = await client.exists(parent).catch((error: unknown) => {
+      if (!(error instanceof NoAuthError)) throw error;
+    });
+    if (stat !== null) break;
+    parents.unshift(parent);
+  }
+  return parents;
+}
+
+/** @returns The missing parents and then the subtree at `path`, all relative to the topmost of them. */
+export function* withParents(
+  parents: readonly string[],
+  path: string,
+  subtree: Iterable<ZnodeContent>,
+  readParent: (path: string) => ZnodeContent,
+): Generator<ZnodeContent> {
+  const { length } = parents[0] ?? path;
+  for (const parent of parents) yield { ...readParent(parent), relativePath: parent.slice(length) };
+  for (const znode of subtree) yield { ...znode, relativePath: path.slice(length) + znode.relativePath };
 }
 
 /** The last step of a dry run. @throws {CliError} If an apply would refuse the plan. */
