@@ -7,7 +7,8 @@ import type { Table } from "./tables.ts";
 
 /**
  * Style sheet of the page. It uses the same colours as the console. In print the charts are in no grid and
- * no scrolling box, where Firefox would split them.
+ * no scrolling box, where Firefox would split them. On a phone, each row of a table is a list: a table that
+ * scrolls sideways would hide the last digits of a number.
  */
 const style = `
 :root { color-scheme: light dark; --line: light-dark(#e1e6e3, #2b3430); --quiet: light-dark(#5b6862, #95a39c); }
@@ -30,6 +31,10 @@ svg { display: block; } text { font-size: 11px; fill: var(--quiet); } circle, .m
 path { fill: none; stroke: currentcolor; stroke-width: 1.6; stroke-linejoin: round; } .grid { stroke: var(--line); stroke-width: 1; }
 .missed { stroke-width: 2; color: light-dark(#b3261e, #ff9c93); } .mark path { stroke-width: 1; stroke-dasharray: 4 3; } rect { fill: currentcolor; opacity: 0.07; }
 dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; font-size: 12px; }
+@media screen and (max-width: 720px) {
+  table, tbody, tr { display: block; white-space: normal; } tr { margin-bottom: 14px; } tr:first-child, td:empty { display: none; }
+  td { display: flex; justify-content: space-between; gap: 16px; padding-right: 0; } td::before { content: attr(data-column); color: var(--quiet); font-weight: 400; }
+}
 @media print {
   section { overflow: visible; } .charts { display: block; } figure { max-width: 560px; margin: 14px 0; }
   figure, tr, .remarks { break-inside: avoid; } i, .remarks { print-color-adjust: exact; -webkit-print-color-adjust: exact; }
@@ -44,7 +49,8 @@ function renderTable({ columns, rows: body }: Table): string {
     const classes = [columns[at].right && "right", typeof content !== "string" && content.style].filter(
       Boolean,
     );
-    return `<${tag} class="${classes.join(" ")}">${text(formatCell(content))}</${tag}>`;
+    const column = tag === "td" ? ` data-column="${text(columns[at].title)}"` : "";
+    return `<${tag}${column} class="${classes.join(" ")}">${text(formatCell(content))}</${tag}>`;
   };
   const rows = [
     each(columns.map(({ title }) => title), cell("th")),
