@@ -7,11 +7,12 @@ import { askLauncher } from "../lib/local_ensemble/control_client.ts";
 import { CliError, isWrongUsage } from "../lib/kit/errors.ts";
 import type { ConsoleSession } from "./console_session.ts";
 import type { SiteOptions } from "./console_site.ts";
+import { WriteError } from "./dry_run.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import type { EnsembleWatch } from "./ensemble_watch.ts";
 import { Stage } from "./happenings.ts";
 import { findRecipes } from "./find_recipes.ts";
-import type { PageEvents, SearchLine, WatchersReply, ZnodeDetails } from "./messages.ts";
+import type { Failure, PageEvents, SearchLine, WatchersReply, Written, ZnodeDetails } from "./messages.ts";
 import { safeHeaders } from "./page.ts";
 import { formatEvent, type PageStreams } from "./page_streams.ts";
 import { describeRefusalForPage } from "./refusal_text.ts";
@@ -19,10 +20,13 @@ import { search } from "./search.ts";
 import { readSession, readWatchers } from "./sessions.ts";
 import { listPathsWithPrefix } from "./path_completion.ts";
 import { readRows } from "./tree_rows.ts";
-import { preview, write, writeRequest, znodePath } from "./write_requests.ts";
+import { preview, write, type WriteContext, writeRequest, znodePath } from "./write_requests.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { readDetails } from "./znode_details.ts";
 import { listDeletedZnodes, type LogPlace, readHistory } from "./znode_history.ts";
+
+/** How long the outcome of a write is kept for a browser that sends the write again. */
+const outcomeKeptMs = 60_000;
 
 const pathPrefix = z.string().max(10_000);
 const sessionId = z.string().regex(/^0x[\da-f]{1,16}$/);
@@ -32,6 +36,7 @@ const rowsRequest = z.object({
   from: z.int().min(0),
   count: z.int().min(1).max(500),
   find: z.string().optional(),
+  marked: z.array(z.string()).optional(),
 });
 const serverRequest = z.object({
   action: z.enum(["kill", "start", "pause", "resume", "cut", "heal"]),
@@ -59,6 +64,8 @@ class RequestError extends Error {
 /** Handles the page's requests. They must have passed the checks in `guard.ts` first. */
 export class ConsoleService {
   readonly #options: ConsoleServiceOptions;
+  /** Recent writes, by the id that the page gave them. */
+  readonly #writes = new Map<string, Promise<Written>>();
 
   constructor(options: ConsoleServiceOptions) {
     this.#options = options;
@@ -70,6 +77,7 @@ export class ConsoleService {
       const reply = await this.#route(request, `${request.method} ${url.pathname}`, url.searchParams);
       return reply instanceof Response ? reply : Response.json(reply, { headers: safeHeaders });
     } catch (error) {
+      if (error instanceof WriteError) return await this.#buildWriteFailure(error);
       if (error instanceof RequestError) return buildErrorResponse(error.status, error.message);
       if (error instanceof z.ZodError) {
         return buildErrorResponse(400, `Not understood: ${z.prettifyError(error)}`);
@@ -116,18 +124,37 @@ export class ConsoleService {
       case "POST /api/write": {
         this.#checkWrite();
         const change = writeRequest.parse(await readJsonBody(request));
-        return await (route === "POST /api/write" ? write : preview)({
+        const context: WriteContext = {
           client: session.getOrOpen().client,
           signal: request.signal,
           findLogs: () => this.#locateLogs(),
           readRights: () => session.readRights(),
-        }, change);
+        };
+        if (route === "POST /api/preview") return await preview(context, change);
+        return await this.#writeOnce(change.id, () => write(context, change));
       }
       case "POST /api/server":
         this.#checkWrite();
         return { done: await this.#runServerAction(serverRequest.parse(await readJsonBody(request))) };
     }
     throw new RequestError(404, `Unknown route: ${route}.`);
+  }
+
+  /** A browser sends a request again by itself if its connection breaks before the reply. */
+  #writeOnce(id: string | undefined, run: () => Promise<Written>): Promise<Written> {
+    if (id === undefined) return run();
+    return this.#writes.getOrInsertComputed(
+      id,
+      () => run().finally(() => setTimeout(() => this.#writes.delete(id), outcomeKeptMs).unref()),
+    );
+  }
+
+  async #buildWriteFailure({ cause, state, deletion }: WriteError): Promise<Response> {
+    if (!(cause instanceof ZkError || cause instanceof CliError)) throw cause;
+    const reason = cause instanceof ZkError ? await this.#describeError(cause) : cause.message;
+    const problem = `${reason}\n${state}`.trimEnd();
+    const body: Failure = { problem, written: { problem, deletion } };
+    return Response.json(body, { status: cause instanceof NoAuthError ? 403 : 409, headers: safeHeaders });
   }
 
   #openStream(): Response {

@@ -4,13 +4,15 @@
  */
 import { z } from "zod";
 import { nodeDisk } from "../../src/io/disk/node_disk.ts";
+import { noZnode } from "../../src/tree/znode_store.ts";
 import { loadZxid } from "../lib/server_data/look_back/load_moment.ts";
 import { findStorage } from "../lib/server_data/server_storage.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { LineOutput } from "../lib/kit/output.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { ephemeralError, loadTreeBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
-import { listZnodes } from "../lib/subtrees/tree_znodes.ts";
+import { listAncestorPaths } from "../lib/subtrees/nested_paths.ts";
+import { listZnodes, readZnodeAt } from "../lib/subtrees/tree_znodes.ts";
 import { printedAcl, readJsonLines } from "./zoon_process.ts";
 import type { ServerFiles } from "./znode_history.ts";
 import type { ZnodeContent } from "../lib/subtrees/subtree.ts";
@@ -29,8 +31,8 @@ const line = z.object({
 });
 
 /**
- * The other process: prints a znode and all that was below it before it was last deleted. Ephemerals are left
- * out.
+ * The other process: prints the ancestors of a znode, the znode, and all that was below it before it was last
+ * deleted. Ephemerals are left out.
  *
  * @param path As the server has it, without a chroot.
  * @param at The zxid of the state to print, in place of the one before the last deletion.
@@ -47,17 +49,19 @@ export function printDeletedSubtree(
     ? loadTreeBeforeDeletion(files, path)?.tree
     : loadZxid(files, at, `zxid ${hex(at)}`);
   if (tree === undefined) throw failure(`The logs have no deletion of ${path}`);
+  if (tree.store.findPath(path) === noZnode) throw failure(`${path} did not exist at that time`);
   const output = new LineOutput();
-  for (const { data, ...znode } of listZnodes(tree, path)) {
+  const print = ({ data, ...znode }: ZnodeContent) =>
     output.print(`${JSON.stringify({ ...znode, data: data && data.toBase64() })}\n`);
-  }
+  for (const ancestor of listAncestorPaths(path)) print(readZnodeAt(tree, ancestor));
+  for (const znode of listZnodes(tree, path)) print(znode);
   output.end();
 }
 
 /**
  * Starts the other process and reads what it prints.
  *
- * @returns Parents before their children.
+ * @returns The ancestors by their paths, and the subtree with parents before their children.
  * @throws {CliError} It cannot be found, or is too large; says why.
  */
 export async function readDeletedSubtree(
@@ -65,7 +69,7 @@ export async function readDeletedSubtree(
   at: number | undefined,
   { logs, snapshots }: ServerFiles,
   signal: AbortSignal,
-): Promise<ZnodeContent[]> {
+): Promise<{ ancestors: ReadonlyMap<string, ZnodeContent>; subtree: ZnodeContent[] }> {
   const args = ["console", "--print-deleted", path, "--log-dir", logs, "--snapshot-dir", snapshots];
   if (at !== undefined) args.push("--at", String(at));
   const znodes: ZnodeContent[] = [];
@@ -80,6 +84,7 @@ export async function readDeletedSubtree(
     throw failure(`Reading the files took longer than ${timeMaxMs / 1000} s. Use zoon undelete.`);
   }
   if (exitCode !== 0) throw failure(messages);
-  if (znodes.length === 0) throw ephemeralError(path);
-  return znodes;
+  const ancestors = new Map(listAncestorPaths(path).map((ancestor, at) => [ancestor, znodes[at]]));
+  if (znodes.length === ancestors.size) throw ephemeralError(path);
+  return { ancestors, subtree: znodes.slice(ancestors.size) };
 }

@@ -1,9 +1,10 @@
 /** Finds the locks, elections, groups and services in a tree. */
 import { z } from "zod";
-import { type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
+import { NoAuthError, type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
 import { isReservedPath } from "../lib/kit/explain_refusal.ts";
+import type { ChildList } from "../lib/subtrees/child_list.ts";
 import type { Visited } from "../lib/subtrees/walk.ts";
-import type { RecentChange, RecipeMember, RecipesReply, RecipeView } from "./messages.ts";
+import type { RecentChange, RecipeKind, RecipeMember, RecipesReply, RecipeView } from "./messages.ts";
 import {
   kazooLockSuffix,
   type RecipeLine,
@@ -23,6 +24,8 @@ const timeMaxMs = 5_000;
 const parentsAtOnce = 32;
 const recipesMax = 200;
 const membersMax = 20;
+/** Maximum number of children that are read to find an instance of a service. */
+const probesMax = 20;
 const labelCharacters = 80;
 const recentMs = 60 * 60_000;
 const changesMax = 20;
@@ -31,10 +34,10 @@ const changesMax = 20;
 const serviceInstance = z.object({
   name: z.string(),
   id: z.string(),
-  address: z.string().nullable().default(null),
-  port: z.number().nullable().default(null),
-  sslPort: z.number().nullable().default(null),
-  enabled: z.boolean().default(true),
+  address: z.string().nullable().catch(null),
+  port: z.number().nullable().catch(null),
+  sslPort: z.number().nullable().catch(null),
+  enabled: z.boolean().catch(true),
 });
 
 /** @throws {ZkError} If the connection is lost. */
@@ -53,6 +56,7 @@ export async function findRecipes(
     if (changes.length >= 100 * changesMax) changes = selectNewest(changes);
   };
   let found = 0;
+  const unread = new Set<string>();
   const findAt = async (znode: Visited) => {
     const names = [...znode.children?.names() ?? []];
     const isKazoos = znode.path.endsWith(kazooLockSuffix) && !znode.path.endsWith(`/${kazooLockSuffix}`);
@@ -60,22 +64,22 @@ export async function findRecipes(
     const line = isKazoos
       ? recognizeKazooSemaphore(path, await listChildren(client, path), names)
       : recognizeRecipe(names, path) ?? await readSemaphore(client, path, names) ??
-        await readService(client, path, names);
+        await readService(client, path, znode.children!, unread);
     if (line === null) return;
     if (++found > recipesMax) return time.abort(`the search stopped after ${recipesMax} results`);
     recipes.push(await readRecipeView(client, path, line));
     // The participants are ephemeral, so they have no children.
     znode.skipped = new Set(line.members.map(({ name }) => name.split("/")[0]));
   };
-  const { znodes, limit } = await walkWithinLimits(client, from, visitsMax, time.signal, async (batch) => {
+  const end = await walkWithinLimits(client, from, visitsMax, time.signal, async (batch) => {
     for (const { path, stat } of batch) if (stat !== null) noteChange(path, stat);
     const parents = batch.filter(({ path, children }) => children !== null || path.endsWith(kazooLockSuffix));
     for (let at = 0; at < parents.length && !time.signal.aborted; at += parentsAtOnce) {
       await Promise.all(parents.slice(at, at + parentsAtOnce).map(findAt));
     }
-  });
+  }, unread);
   recipes.sort((one, other) => one.path < other.path ? -1 : 1);
-  return { recipes, changes: selectNewest(changes), znodes, limit };
+  return { recipes, changes: selectNewest(changes), ...end };
 }
 
 function selectNewest(changes: readonly RecentChange[]): RecentChange[] {
@@ -87,30 +91,40 @@ async function readRecipeView(
   path: string,
   { kind, members }: RecipeLine,
 ): Promise<RecipeView> {
-  const shown = await Promise.all(
-    members.slice(0, membersMax).map(async ({ name, state, parent = path }): Promise<RecipeMember | null> => {
-      try {
-        const { text, stat } = await client.getData(childPath(parent, name));
-        return {
-          name,
-          state: kind === "service" && parseInstance(text)?.enabled === false ? "disabled" : state,
-          label: (kind === "service" ? formatInstanceAddress(text) : text).slice(0, labelCharacters),
-          sinceMs: stat.ctime,
-          session: hex(stat.ephemeralOwner),
-        };
-      } catch (error) {
-        // The znode was deleted meanwhile, or its data may not be read.
-        if (!(error instanceof ZkError)) throw error;
-        return error.name === "NoNodeError" ? null : { name, state, label: "", sinceMs: 0, session: "0x0" };
-      }
-    }),
-  );
-  return {
-    path,
-    kind,
-    members: shown.filter((each) => each !== null),
-    more: Math.max(0, members.length - membersMax),
-  };
+  const shown: RecipeMember[] = [];
+  let next = 0;
+  while (shown.length < membersMax && next < members.length) {
+    const some = members.slice(next, next + membersMax - shown.length);
+    next += some.length;
+    const read = await Promise.all(some.map((member) => readMember(client, path, kind, member)));
+    shown.push(...read.filter((each) => each !== null));
+  }
+  return { path, kind, members: shown, more: members.length - next };
+}
+
+/** @returns Null if the znode was deleted meanwhile, or is no instance of the service. */
+async function readMember(
+  client: ZooKeeper,
+  path: string,
+  kind: RecipeKind,
+  { name, state, parent = path }: RecipeLine["members"][number],
+): Promise<RecipeMember | null> {
+  try {
+    const { text, stat } = await client.getData(childPath(parent, name));
+    const instance = kind === "service" ? parseInstance(text) : undefined;
+    if (instance === null) return null;
+    return {
+      name,
+      state: instance?.enabled === false ? "disabled" : state,
+      label: (instance ? formatInstanceAddress(instance) : text).slice(0, labelCharacters),
+      sinceMs: stat.ctime,
+      session: hex(stat.ephemeralOwner),
+    };
+  } catch (error) {
+    // The znode was deleted meanwhile, or its data may not be read.
+    if (!(error instanceof ZkError)) throw error;
+    return error.name === "NoNodeError" ? null : { name, state, label: "", sinceMs: 0, session: "0x0" };
+  }
 }
 
 async function readSemaphore(
@@ -134,23 +148,36 @@ async function listChildren(client: ZooKeeper, path: string): Promise<readonly s
 }
 
 /**
- * Instances of a service can have any name, so this reads the data of one.
- * @returns Null if it is no instance.
+ * Instances of a service can have any name, and other znodes may lie among them. So this reads children until
+ * one is an instance: the ephemeral ones first, and those from both ends of a long list.
+ *
+ * @returns Null if none is an instance.
  */
 async function readService(
   client: ZooKeeper,
   path: string,
-  names: readonly string[],
+  children: ChildList,
+  unread: Set<string>,
 ): Promise<RecipeLine | null> {
-  try {
-    const { text } = await client.getData(childPath(path, names[0]));
-    const instance = parseInstance(text);
-    if (instance === null || instance.id !== names[0] || !path.endsWith(`/${instance.name}`)) return null;
-  } catch (error) {
-    if (error instanceof ZkError && client.state === "connected") return null;
-    throw error;
+  const { ephemeral = [], other = [] } = Object.groupBy(children.names(), (_, at) => {
+    const stat = children.statAt(at);
+    return stat?.dataLength === 0 ? "empty" : stat?.ephemeralOwner ? "ephemeral" : "other";
+  });
+  const names = ephemeral.concat(other);
+  const probes = [...new Set([...names.slice(0, probesMax / 2), ...names.slice(-probesMax / 2)])];
+  for (const [at, name] of probes.entries()) {
+    const child = childPath(path, name);
+    const instance = await client.getData(child).then(({ text }) => parseInstance(text), (error) => {
+      if (!(error instanceof ZkError && client.state === "connected")) throw error;
+      if (error instanceof NoAuthError) unread.add(child);
+      return null;
+    });
+    // The name of a sequential instance has a number after the id.
+    if (instance === null || !name.startsWith(instance.id) || !path.endsWith(`/${instance.name}`)) continue;
+    const rest = names.filter((each) => !probes.slice(0, at + 1).includes(each));
+    return { kind: "service", members: [name, ...rest].map((name) => ({ name, state: "member" })) };
   }
-  return { kind: "service", members: names.map((name) => ({ name, state: "member" })) };
+  return null;
 }
 
 /** @returns Null if the data describes no instance. */
@@ -163,10 +190,7 @@ function parseInstance(text: string): z.infer<typeof serviceInstance> | null {
 }
 
 /** @returns The address and ports at which clients reach a service instance. */
-function formatInstanceAddress(text: string): string {
-  const instance = parseInstance(text);
-  if (instance === null) return "";
-  const { address, port, sslPort } = instance;
+function formatInstanceAddress({ address, port, sslPort }: z.infer<typeof serviceInstance>): string {
   const ports = [port ?? "", sslPort === null ? "" : `${sslPort} (TLS)`].filter((each) => each !== "");
   return [bracketIpv6(address ?? ""), ports.join(", ")].filter((part) => part !== "").join(":");
 }

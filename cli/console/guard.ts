@@ -49,9 +49,7 @@ export function findRefusal({ method, headers }: GuardedRequest, settings: Guard
         "Open it at 127.0.0.1, or allow this name with --host-name.",
     };
   }
-  if (
-    settings.password !== null && !isSameSecret(parseBasicAuth(headers)?.password ?? "", settings.password)
-  ) {
+  if (settings.password !== null && !hasPassword(parseBasicAuth(headers), settings.password)) {
     return { status: 401, message: "Log in with the password of this console. Any user name will do." };
   }
   if (method === "GET" || method === "HEAD") return null;
@@ -90,6 +88,11 @@ export function parseBasicAuth(headers: GuardedRequest["headers"]): Login | null
   const text = Buffer.from(encoded, "base64").toString("utf8");
   const colon = text.indexOf(":");
   return colon < 0 ? null : { user: text.slice(0, colon), password: text.slice(colon + 1) };
+}
+
+/** Both parts of a login may have colons. So the password is what the login ends with. */
+function hasPassword(login: Login | null, password: string): boolean {
+  return isSameSecret(`:${login?.password ?? ""}`.slice(-password.length - 1), `:${password}`);
 }
 
 /** Compares secrets in constant time. */

@@ -37,6 +37,8 @@ export interface RowsRequest {
   readonly count: number;
   /** A path to locate. If the path is visible, the rows around it are sent instead of the requested range. */
   readonly find?: string;
+  /** The znodes that the user has marked. */
+  readonly marked?: readonly string[];
 }
 
 export interface RowsReply {
@@ -46,6 +48,8 @@ export interface RowsReply {
   readonly rows: readonly TreeRow[];
   /** Line number of the path in {@link RowsRequest.find}; null if that path is not in the tree. */
   readonly found: number | null;
+  /** The marked znodes that do not exist. */
+  readonly missing: readonly string[];
 }
 
 /** Everything about one znode. */
@@ -124,6 +128,8 @@ export interface HistoryEntry {
    * Base64 of the data after the change; null if it changed no data, or this session could not read it then.
    */
   readonly data: string | null;
+  /** True if the data was null. `data` is then empty. */
+  readonly isNull?: true;
 }
 
 /** Deleted znodes, most recently deleted first. */
@@ -191,6 +197,8 @@ export interface RecipesReply {
   readonly changes: readonly RecentChange[];
   readonly recipes: readonly RecipeView[];
   readonly znodes: number;
+  /** Number of znodes that could not be read. Recipes below them are missing. */
+  readonly unread: number;
   /** Why the scan ended early; null if it covered the whole tree. */
   readonly limit: string | null;
 }
@@ -205,7 +213,7 @@ export interface ZnodeVersion {
 /** A change that the page asks for. Data is base64. */
 export type WriteRequest =
   | { readonly op: "create"; readonly path: string; readonly data: string }
-  | { readonly op: "set"; readonly path: string; readonly data: string } & ZnodeVersion
+  | { readonly op: "set"; readonly path: string; readonly data: string | null } & ZnodeVersion
   /** Entries such as `digest:user:hash:cdrwa`. */
   | { readonly op: "setAcl"; readonly path: string; readonly acl: readonly string[] } & ZnodeVersion
   /** Deletes whole subtrees. A single znode is deleted only if it has `version`. */
@@ -228,15 +236,26 @@ export interface Preview {
 
 /** The result of a write. */
 export interface Written {
+  /** Why the write failed, and what it has done; absent if it succeeded. */
+  readonly problem?: string;
   /** What went otherwise than the preview said. */
   readonly losses?: readonly string[];
   readonly deletion?: Deletion;
+}
+
+/** The body of an error response. */
+export interface Failure {
+  readonly problem: string;
+  /** Present if a write has failed after its dry run had passed. */
+  readonly written?: Written;
 }
 
 /** What is needed to undo one deletion. */
 export interface Deletion {
   /** The roots of the deleted subtrees. */
   readonly paths: readonly string[];
+  /** The roots that were not ephemeral. */
+  readonly restorable: readonly string[];
   /** The last zxid before the deletion. */
   readonly at: number;
   /** What cannot be restored. */

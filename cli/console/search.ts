@@ -35,7 +35,7 @@ export async function search(
     found++;
     send({ kind: "found", path, in: where, excerpt });
   };
-  let unreadData = 0;
+  const unread = new Set<string>();
   const end = await walkWithinLimits(client, from, visitsMax, time.signal, async (znodes) => {
     const paths: string[] = [];
     for (const { path: parent, depth, children } of znodes) {
@@ -43,14 +43,14 @@ export async function search(
       for (const name of children?.names() ?? []) {
         const path = childPath(parent, name);
         paths.push(path);
-        if (name.toLowerCase().includes(wanted)) tell(path, "name", name);
+        if (name.toLowerCase().includes(wanted) || path === text) tell(path, "name", name);
       }
     }
     for (let at = 0; inData && at < paths.length && !time.signal.aborted; at += readsInFlight) {
       await Promise.all(
         paths.slice(at, at + readsInFlight).map(async (path) => {
           const data = await readText(client, path);
-          if (data === null) unreadData++;
+          if (data === null) unread.add(path);
           const excerpt = data === null ? null : findExcerpt(data, wanted);
           if (excerpt !== null) tell(path, "data", excerpt);
         }),
@@ -60,8 +60,8 @@ export async function search(
     if (performance.now() < nextProgressMs) return;
     nextProgressMs = performance.now() + progressEveryMs;
     send({ kind: "progress", znodes: seen });
-  });
-  send({ kind: "end", ...end, unread: end.unread + unreadData });
+  }, unread);
+  send({ kind: "end", ...end });
 }
 
 /** @returns The znode's data as text; null if it may not be read. */

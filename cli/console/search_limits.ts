@@ -16,6 +16,7 @@ export interface WalkEnd {
  *
  * @param visitsMax How many znodes it looks below.
  * @param signal Ends the walk. Its reason is text, such as "it took 5 s".
+ * @param unread Collects the znodes that could not be read. `visit` may add to it.
  * @throws {ZkError} The connection was lost.
  */
 export async function walkWithinLimits(
@@ -24,13 +25,14 @@ export async function walkWithinLimits(
   visitsMax: number,
   signal: AbortSignal,
   visit: (znodes: readonly Visited[]) => Promise<void>,
+  unread = new Set<string>(),
 ): Promise<WalkEnd> {
   let visits = 0;
   let znodes = 1;
-  let unread = 0;
-  const onError = (error: unknown) => {
+  const end = (limit: string | null) => ({ znodes, unread: unread.size, limit });
+  const onError = (error: unknown, path: string) => {
     if (!(error instanceof ZkError && client.state === "connected")) throw error;
-    if (!(error instanceof NoNodeError)) unread++;
+    if (!(error instanceof NoNodeError)) unread.add(path);
   };
   try {
     for await (const batch of walk(client, from, { signal, byLevel: true, onError })) {
@@ -40,20 +42,16 @@ export async function walkWithinLimits(
       await visit(allowed);
       signal.throwIfAborted();
       if (allowed.length < batch.length) {
-        return {
-          znodes,
-          unread,
-          limit: `the search stopped after visiting ${visitsMax.toLocaleString("en")} znodes`,
-        };
+        return end(`the search stopped after visiting ${visitsMax.toLocaleString("en")} znodes`);
       }
     }
   } catch (error) {
-    if (signal.aborted) return { znodes, unread, limit: String(signal.reason) };
+    if (signal.aborted) return end(String(signal.reason));
     if (visits > 0) throw error;
     // No znode was visited, so the error came from listing the root.
-    onError(error);
+    onError(error, from);
   }
-  return { znodes, unread, limit: null };
+  return end(null);
 }
 
 /** An AbortController that aborts after a timeout, or as soon as the `outer` signal aborts. */

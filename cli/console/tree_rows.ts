@@ -17,7 +17,7 @@ import { readKind } from "./znode_details.ts";
 export async function readRows(
   client: ZooKeeper,
   lists: ChildLists,
-  { open, from, count, find }: RowsRequest,
+  { open, from, count, find, marked = [] }: RowsRequest,
 ): Promise<RowsReply> {
   const names = new Map([["/", await lists.listChildren("/")]]);
   await Promise.all(open.map(async (path) => {
@@ -34,7 +34,12 @@ export async function readRows(
   const first = found === null ? from : Math.max(0, found - Math.floor(count / 2));
   const total = 1 + countLinesBelow(root);
   const lines = listVisibleLines(root, first, count);
-  return { total, from: first, found, rows: await Promise.all(lines.map((line) => readRow(client, line))) };
+  const [rows, stats] = await Promise.all([
+    Promise.all(lines.map((line) => readRow(client, line))),
+    // A znode that may not be read keeps its mark.
+    Promise.all(marked.map((path) => client.exists(path).catch(() => {}))),
+  ]);
+  return { total, from: first, found, rows, missing: marked.filter((_, at) => stats[at] === null) };
 }
 
 /** Links the expanded znodes to their parents. A znode whose parent is collapsed is left out. */

@@ -20,16 +20,14 @@ import { checkPath } from "../lib/kit/path_check.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { formatShortList } from "../lib/subtrees/plans/plan_text.ts";
 import { readSubtree } from "../lib/subtrees/subtree_copy.ts";
-import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { applyTransfer, checkMovePaths, checkNewPath, planTransfer } from "../lib/subtrees/transfer.ts";
-import { walk } from "../lib/subtrees/walk.ts";
-import type { ApplyOptions } from "../lib/subtrees/plans/apply_plan.ts";
-import type { Deletion, Preview, Written, ZnodeVersion } from "./messages.ts";
+import { runDeleteDry } from "./delete_request.ts";
+import { type DryRun, WriteError } from "./dry_run.ts";
+import type { Preview, Written, ZnodeVersion } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
 import { planUndelete } from "./undelete.ts";
 import type { LogPlace } from "./znode_history.ts";
 import { checkDataSize } from "../lib/connect/large_requests.ts";
-import { dropNestedPaths } from "../lib/subtrees/nested_paths.ts";
 import { applyRestore } from "../lib/subtrees/plans/restore_subtree.ts";
 
 /** Maximum number of znodes in one copy: all of them are in memory at once. */
@@ -47,7 +45,7 @@ const czxid = z.string();
 /** The shape of the page's `WriteRequest`. */
 export const writeRequest = z.discriminatedUnion("op", [
   z.object({ op: z.literal("create"), path, data }),
-  z.object({ op: z.literal("set"), path, data, czxid, version }),
+  z.object({ op: z.literal("set"), path, data: data.nullable(), czxid, version }),
   z.object({
     op: z.literal("setAcl"),
     path,
@@ -62,7 +60,7 @@ export const writeRequest = z.discriminatedUnion("op", [
   }),
   z.object({ op: z.enum(["copy", "move"]), path, to: path }),
   z.object({ op: z.literal("undelete"), path, at: version.optional() }),
-]).and(z.object({ seen: z.string().optional() }));
+]).and(z.object({ seen: z.string().optional(), id: z.string().max(100).optional() }));
 
 type Write<Op = string> = z.infer<typeof writeRequest> & { readonly op: Op };
 
@@ -74,14 +72,7 @@ export interface WriteContext {
   readRights(): Promise<PastRights>;
 }
 
-interface DryRun extends Preview {
-  /** Replaces the comparison with `seen`. */
-  isCoveredBy?(seen: string): boolean;
-  readonly deletion?: Deletion;
-  apply(options: ApplyOptions): Promise<unknown>;
-}
-
-/** @throws {ZkError} @throws {CliError} It was refused; the message says what is done and what is not. */
+/** @throws {ZkError} @throws {CliError} If its dry run refused it. @throws {WriteError} */
 export async function write(context: WriteContext, change: Write): Promise<Written> {
   const { seen, isCoveredBy, deletion, apply } = await runDry(context, change);
   if (!(isCoveredBy?.(change.seen ?? "") ?? seen === change.seen)) {
@@ -91,7 +82,9 @@ export async function write(context: WriteContext, change: Write): Promise<Writt
     );
   }
   const losses: string[] = [];
-  await apply({ signal: context.signal, onLoss: (loss) => losses.push(loss) });
+  await apply({ signal: context.signal, onLoss: (loss) => losses.push(loss) }).catch((error) => {
+    throw error instanceof WriteError ? error : new WriteError(error);
+  });
   return { losses, deletion };
 }
 
@@ -105,22 +98,25 @@ async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
   const { client } = context;
   // Sync first, so that the dry run sees what was just written through another server.
   await client.sync("/");
-  const bytes = Buffer.from("data" in change ? change.data : "", "base64");
+  const bytes = Buffer.from("data" in change ? change.data ?? "" : "", "base64");
   if ("data" in change) await checkDataSize(client, change.path, bytes.length);
-  if ("czxid" in change) await checkVersion(client, change);
+  const oldAcl = "czxid" in change ? await checkVersion(client, change) : [];
   switch (change.op) {
     case "create":
       return await runCreateDry(client, change.path, bytes);
     case "set":
-      return { znodes: 1, apply: () => client.setData(change.path, bytes, change.version) };
+      return {
+        znodes: 1,
+        apply: () => client.setData(change.path, change.data === null ? null : bytes, change.version),
+      };
     case "setAcl": {
       const allows = await context.readRights();
-      const acl = readAcl(change, allows);
+      const acl = readAcl(change, oldAcl, allows);
       const warnings = [describeWrongId(acl) ?? [], describeLostAccess(acl, allows)].flat();
       return { znodes: 1, warnings, apply: () => client.setAcl(change.path, acl, change.version) };
     }
     case "deleteAll":
-      return await runDeleteDry(context, change);
+      return await runDeleteDry(client, change, context.signal);
     case "copy":
     case "move":
       return await runTransferDry(context, change);
@@ -141,22 +137,28 @@ async function runCreateDry(client: ZooKeeper, path: string, data: Uint8Array): 
   return { znodes: 1, warnings, seen: hashAll([computeAclKey(acl)]), apply };
 }
 
+/** @returns The znode's ACL. */
 async function checkVersion(
   client: ZooKeeper,
   { op, path, czxid, version }: Write & ZnodeVersion & { path: string },
-): Promise<void> {
-  const { stat } = await client.getAcl(path);
+): Promise<readonly Acl[]> {
+  const { acl, stat } = await client.getAcl(path);
   if (hex(stat.czxid) !== czxid || (op === "setAcl" ? stat.aversion : stat.version) !== version) {
     throw failure("Somebody else changed the znode since you read it. Nothing was written.");
   }
+  return acl;
 }
 
 /** @throws {CliError} If the server would refuse the ACL, or only the super user could correct it. */
-function readAcl(change: Write<"setAcl">, allows: PastRights): Acl[] {
+function readAcl(change: Write<"setAcl">, oldAcl: readonly Acl[], allows: PastRights): Acl[] {
   const complaints: string[] = [];
   const acl = change.acl.flatMap((text) => parseAclEntry(text, complaints) ?? []);
   for (const form of new Set(acl.map(findViolatedIdSyntax))) {
     if (form) complaints.push(`An entry is not ${form}`);
+  }
+  // A user's name may have blanks, but at its edge they come from pasting.
+  if (acl.some(({ id }) => /^\s|\s(:|$)/.test(id ?? "") && oldAcl.every((old) => old.id !== id))) {
+    complaints.push("An id or its user name begins or ends with a blank. Remove that blank");
   }
   if (acl.some((entry) => isAuthEntry(entry) && !allows([{ ...entry, perms: Perms.all }], Perms.all, true))) {
     complaints.push("An auth entry needs a login: start the console with --auth digest:user:password");
@@ -174,45 +176,6 @@ function describeLostAccess(acl: readonly Acl[], allows: PastRights): string[] {
       return `This console ${allows(acl, perm, true) ? "may" : "will"} not be able to ${what}`;
     },
   );
-}
-
-/** Znodes below the roots may go and return. No new path may come, except an ephemeral in place of one. */
-async function runDeleteDry({ client, signal }: WriteContext, change: Write<"deleteAll">): Promise<DryRun> {
-  const paths = dropNestedPaths(change.paths);
-  if (paths.includes("/")) throw failure("The root cannot be deleted. Delete its children instead.");
-  const ephemerals: string[] = [];
-  const hashes: string[] = [];
-  let znodes = 0;
-  for (const root of paths) {
-    // A single leaf need not be readable: the admin permission gives its Stat, too.
-    const only = paths.length === 1 ? await client.getAcl(root).catch(() => null) : null;
-    const leaf = only?.stat.numChildren === 0 ? [[{ path: root, stat: only.stat }]] : null;
-    for await (const batch of leaf ?? walk(client, root, { signal, readsData: true })) {
-      znodes += batch.length;
-      for (const { path, stat } of batch) {
-        if (stat?.ephemeralOwner) ephemerals.push(path);
-        if (path === root) hashes.push(`${stat?.czxid}`);
-        else if (!stat?.ephemeralOwner) hashes.push(Bun.hash(path).toString(36));
-      }
-    }
-  }
-  const warnings = ephemerals.length === 0
-    ? []
-    : [`Ephemeral znodes cannot be put back: ${formatShortList(ephemerals)}`];
-  return {
-    znodes,
-    warnings,
-    seen: `${znodes}:${hashes.join()}`,
-    deletion: { paths, at: client.lastZxid, warnings },
-    isCoveredBy(seen) {
-      const [count, list = ""] = seen.split(":");
-      return znodes <= Number(count) && new Set(hashes).isSubsetOf(new Set(list.split(",")));
-    },
-    async apply() {
-      if (znodes === 1) await client.delete(paths[0], change.version);
-      else for (const path of paths) await deleteSubtree(client, path, { signal });
-    },
-  };
 }
 
 async function runTransferDry(
@@ -240,7 +203,10 @@ async function runUndeleteDry(
 ): Promise<DryRun> {
   const plan = await planUndelete(client, await findLogs(), change, signal);
   const created = plan.changes.filter((each) => each.action === "create");
-  const kept = plan.changes.filter(({ action }) => action !== "create").map(({ path }) => path);
+  const existing = plan.changes.filter(({ action }) => action !== "create").map(({ path }) => path);
+  // After a delete that has stopped halfway, the older znodes were never gone.
+  const stats = await Promise.all(existing.map((path) => client.exists(path).catch(() => null)));
+  const kept = existing.filter((_, at) => (stats[at]?.czxid ?? Infinity) > (change.at ?? -1));
   return {
     znodes: created.length,
     paths: created.slice(0, shownMax).map(({ path }) => path),

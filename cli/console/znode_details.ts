@@ -1,5 +1,5 @@
 /** Reads everything about one znode. */
-import { type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
+import { NoAuthError, type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { formatPerms } from "../lib/kit/text/acl_text.ts";
 import { kindOf } from "../lib/subtrees/znode_kind.ts";
@@ -13,7 +13,9 @@ export async function readKind(
   { ephemeralOwner }: Stat,
 ): Promise<Pick<ZnodeDetails, "kind" | "ttlMs">> {
   if (ephemeralOwner !== 0n) return { kind: "ephemeral", ttlMs: null };
-  const kind = await kindOf(client, path) ?? "lasting";
+  const kind = await kindOf(client, path).catch((error: unknown) => {
+    if (!(error instanceof NoAuthError)) throw error;
+  }) ?? "lasting";
   return typeof kind === "string" ? { kind, ttlMs: null } : { kind: "ttl", ttlMs: kind.ttlMs };
 }
 
@@ -32,10 +34,16 @@ export async function readDetails(
     if (error instanceof ZkError) return { problem: await describeRefusalForPage(error, user, client) };
     throw error;
   };
+  const aclReply = client.getAcl(path);
   const [stat, content, acl] = await Promise.all([
-    watched,
+    // Without the read permission, the admin permission still gives the Stat and the ACL.
+    watched.catch(async (error: unknown) => {
+      const stat = error instanceof NoAuthError && await aclReply.then(({ stat }) => stat, () => null);
+      if (!stat) throw error;
+      return stat;
+    }),
     client.getData(path).catch(problemOf),
-    client.getAcl(path).catch(problemOf),
+    aclReply.catch(problemOf),
   ]);
   if (stat === null) return null;
   const newest = "problem" in content ? stat : content.stat;

@@ -50,7 +50,7 @@ export async function readHistory(client: ZooKeeper, place: LogPlace, path: stri
   const isUnknownReadable = isThere && isReadable === undefined;
   return {
     changes: changes.toReversed().map(({ entry, isReadable = isUnknownReadable }) =>
-      isReadable ? entry : { ...entry, data: null }
+      isReadable ? entry : { ...entry, data: null, isNull: undefined }
     ),
     older: count - changes.length,
     note,
@@ -58,12 +58,14 @@ export async function readHistory(client: ZooKeeper, place: LogPlace, path: stri
 }
 
 function toHistoryEntry({ time, session, kind, version, data }: LoggedChange): HistoryEntry {
+  const hasData = kind === "create" || kind === "setData";
   return {
     atMs: Date.parse(time),
     session: `0x${session.replace(/^0x/, "")}`,
     kind,
     version: version ?? (kind === "create" ? 0 : null),
-    data: kind === "create" || kind === "setData" ? data ?? "" : null,
+    data: hasData ? data ?? "" : null,
+    isNull: hasData && data === undefined || undefined,
   };
 }
 

@@ -1,5 +1,5 @@
 /** Talks to the console's server. */
-import type { PageEvents, SearchLine } from "../messages.ts";
+import type { Failure, PageEvents, SearchLine, Written } from "../messages.ts";
 import { buildLoginHeaders } from "./login.ts";
 import { shareStream } from "./shared_stream.ts";
 
@@ -17,8 +17,10 @@ async function renewToken(): Promise<string> {
 /** An error response from the console's server. The status is 0 if the server did not respond. */
 export class Refused extends Error {
   readonly status: number;
-  constructor(status: number, message: string) {
+  readonly written: Written | undefined;
+  constructor(status: number, message: string, written?: Written) {
     super(message);
+    this.written = written;
     this.status = status;
   }
 }
@@ -65,10 +67,8 @@ async function readResponse<T>(sent: Promise<Response>): Promise<T> {
     return {};
   });
   if (!response.ok) {
-    throw new Refused(
-      response.status,
-      body.problem ?? `The console responded with HTTP status ${response.status}.`,
-    );
+    const { problem = `The console responded with HTTP status ${response.status}.`, written }: Failure = body;
+    throw new Refused(response.status, problem, written);
   }
   return body;
 }

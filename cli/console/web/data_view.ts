@@ -47,10 +47,16 @@ export async function formatForDiff(
   after: Uint8Array<ArrayBuffer>,
 ): Promise<readonly [string, string]> {
   const both = await Promise.all([before, after].map(buildDataViews));
+  const isRepacked = both[0].packing !== both[1].packing;
+  const format = ({ views, bytes, packing }: ReadableData, form: DataForm) => {
+    const text = bytes === 0 ? "" : views.find((view) => view.form === form)?.text;
+    if (text === undefined) return undefined;
+    const head = isRepacked && packing !== null ? `(compressed with ${packing})\n` : "";
+    // Any four or eight bytes can be read as a number, so the bytes are shown, too.
+    return head + text + (form === "number" && bytes > 0 ? `\n${views.at(-1)!.text}` : "");
+  };
   const pairs = (["json", "text", "number"] as const)
-    .map((form) =>
-      both.map(({ views, bytes }) => bytes === 0 ? "" : views.find((view) => view.form === form)?.text)
-    )
+    .map((form) => both.map((data) => format(data, form)))
     .filter((pair): pair is [string, string] =>
       !pair.includes(undefined) && !both.some(({ isCut }) => isCut)
     );

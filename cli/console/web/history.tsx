@@ -16,12 +16,14 @@ const kindNames: Readonly<Record<HistoryEntry["kind"], string>> = {
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
-export function History({ path, isOpen = false, onPutBack }: {
+export function History({ path, isOpen = false, writes = 0, onPutBack }: {
   readonly path: string;
   /** True to search the logs immediately, without a click. */
   readonly isOpen?: boolean;
+  /** Incremented when the user has changed the znode. A list that is shown is then read again. */
+  readonly writes?: number;
   /** Called to restore an old version; null if the page is read-only. */
-  readonly onPutBack: ((data: Bytes) => void) | null;
+  readonly onPutBack: ((data: Bytes | null) => void) | null;
 }) {
   const [selected, setSelected] = useState(0);
   const { reply, problem, isBusy, ask } = useReply<HistoryReply>("history", { path }, ({ changes }) => {
@@ -29,8 +31,8 @@ export function History({ path, isOpen = false, onPutBack }: {
     setSelected(isOpen ? changes.findIndex(({ data }) => data !== null) : 0);
   });
   useEffect(() => {
-    if (isOpen) void ask();
-  }, []);
+    if (isOpen || reply !== null) void ask();
+  }, [writes]);
   const changes = reply?.changes ?? [];
   /** Index of the change that produced the znode's current data; -1 if there is none. */
   const present = isOpen ? -1 : changes.findIndex(({ kind }) => kind !== "setACL");
@@ -84,10 +86,10 @@ function findPreviousData(changes: readonly HistoryEntry[], at: number): string 
   return changes.slice(at + 1).find(({ kind }) => kind !== "setACL")?.data ?? null;
 }
 
-function Entry({ entry: { session, kind, data }, before, onPutBack }: {
+function Entry({ entry: { session, kind, data, isNull }, before, onPutBack }: {
   readonly entry: HistoryEntry;
   readonly before: string | null;
-  readonly onPutBack: ((data: Bytes) => void) | null;
+  readonly onPutBack: ((data: Bytes | null) => void) | null;
 }) {
   const [texts, setTexts] = useState<readonly [string, string] | null>(null);
   useEffect(() => {
@@ -109,7 +111,7 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
       {data !== null && onPutBack !== null && (
         <button
           type="button"
-          onClick={() => onPutBack(Uint8Array.fromBase64(data))}
+          onClick={() => onPutBack(isNull ? null : Uint8Array.fromBase64(data))}
         >
           Put this version back …
         </button>

@@ -5,6 +5,7 @@ const depthMax = 100;
 
 /**
  * Changes only the blanks between tokens: parsed values would lose digits, and the order of their keys.
+ * Final newlines stay, except in a view.
  *
  * @param decodes Also replaces the escapes that a string does not need, which is only for a view.
  * @returns Null unless the text is a JSON object or array.
@@ -27,5 +28,5 @@ export function indentJson(text: string, decodes = false): string | null {
     result += blank + (decodes && token[0] === '"' ? JSON.stringify(scanner.getTokenValue()) : token);
     last = token;
   }
-  return result;
+  return decodes ? result : result + text.slice(text.trimEnd().length).replace(/[^\n]/g, "");
 }

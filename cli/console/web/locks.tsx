@@ -32,7 +32,7 @@ export function Locks() {
       </div>
     );
   }
-  const { recipes, znodes, limit } = reply;
+  const { recipes, znodes, unread, limit } = reply;
   return (
     <div class="page">
       {recipes.length === 0 && <Empty />}
@@ -50,6 +50,7 @@ export function Locks() {
       <p class="quiet">
         Found in {formatCount(znodes, "znode")} by the naming conventions of Curator, kazoo, Zoon and others.
         {limit !== null && ` The list is incomplete: ${limit}.`}
+        {unread > 0 && ` ${formatCount(unread, "znode")} could not be read, so the list may be incomplete.`}
       </p>
     </div>
   );

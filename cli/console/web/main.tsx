@@ -176,5 +176,12 @@ function findConnectionProblem(
   return `No server answers at the moment.${reason} Trying again.`;
 }
 
+// The first click of a double click may put another button under the pointer, such as one that writes.
+addEventListener("click", (event) => {
+  if (event.detail < 2 || (event.target as Element).closest("button") === null) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, { capture: true });
+
 document.body.replaceChildren();
 render(<App />, document.body);

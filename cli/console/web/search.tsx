@@ -46,7 +46,8 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
     const text = String(form.get("text"));
     close();
     if (text === "") return;
-    if (text.startsWith("/")) return goTo(text.length > 1 ? text.replace(/\/+$/, "") : text);
+    const isInData = form.has("data");
+    if (text.startsWith("/") && !isInData) return goTo(text.length > 1 ? text.replace(/\/+$/, "") : text);
     const own = new AbortController();
     running.current = own;
     onSearch(true);
@@ -54,7 +55,7 @@ export function Search({ onSearch }: { readonly onSearch: (isSearching: boolean)
     setFound([]);
     setStatus("Searching …");
     try {
-      const query = { text, from: "/", ...(form.get("data") === null ? {} : { data: "" }) };
+      const query = { text, from: "/", ...(isInData ? { data: "" } : {}) };
       await search(query, own.signal, (line) => {
         if (line.kind === "found") {
           all.push(line);

@@ -2,6 +2,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { childPath, parentPath } from "../../../src/protocol/path.ts";
 import type { RowsReply, RowsRequest, TreeRow } from "../messages.ts";
+import { listAncestorPaths } from "../../lib/subtrees/nested_paths.ts";
 import { get, isUnanswered, post } from "./api.ts";
 import { goTo, parsePlace } from "./place.ts";
 import { escapeInvisible, formatInteger } from "./text.ts";
@@ -24,24 +25,20 @@ const typingMs = 800;
 export interface Marks {
   readonly paths: ReadonlySet<string>;
   readonly toggle: (path: string) => void;
+  readonly remove: (paths: readonly string[]) => void;
 }
 
-const nothing: RowsReply = { total: 1, from: 0, rows: [], found: null };
+const nothing: RowsReply = { total: 1, from: 0, rows: [], found: null, missing: [] };
 
 /** True if the list exceeds the maximum height, so that scrolling is scaled. */
 function isScaled({ total }: RowsReply): boolean {
   return total * rowHeight > heightMax;
 }
 
-/** @returns The paths above a znode, without the root. */
-function listAncestors(path: string): string[] {
-  const names = path.split("/").slice(1, -1);
-  return names.map((_, i) => `/${names.slice(0, i + 1).join("/")}`);
-}
-
 /** Reads lines of the tree, one request at a time, and draws them. */
 class Loader {
   readonly open = new Set<string>();
+  marks: Marks | null = null;
   #wanted: RowsRequest | null = null;
   #isBusy = false;
   readonly #show: (reply: RowsReply) => void;
@@ -55,7 +52,8 @@ class Loader {
   /** If called several times during a request, only the last call is carried out. */
   load(from: number, count: number, find?: string): void {
     const pending = this.#wanted?.find;
-    this.#wanted = { open: [...this.open], from, count, find: find ?? pending };
+    const marked = [...this.marks?.paths ?? []];
+    this.#wanted = { open: [...this.open], from, count, find: find ?? pending, marked };
     if (!this.#isBusy) void this.#run();
   }
 
@@ -65,7 +63,9 @@ class Loader {
       const wanted = this.#wanted;
       this.#wanted = null;
       try {
-        this.#show(await readWhileVisible((signal) => post<RowsReply>("rows", wanted, signal)));
+        const reply = await readWhileVisible((signal) => post<RowsReply>("rows", wanted, signal));
+        if (reply.missing.length > 0) this.marks?.remove(reply.missing);
+        this.#show(reply);
       } catch (error) {
         // The banner reports a console that does not respond. The next refresh tries again.
         if (!isUnanswered(error)) this.#showProblem((error as Error).message);
@@ -106,6 +106,7 @@ export function Tree({ selected, isShown, changes, marks }: {
     lineToSelect.current = null;
     goTo(row.path);
   }, setProblem);
+  loader.current.marks = marks;
 
   const viewHeight = () => box.current?.clientHeight || 600;
   const visibleCount = () => Math.ceil(viewHeight() / rowHeight);
@@ -144,7 +145,7 @@ export function Tree({ selected, isShown, changes, marks }: {
   }, [changes, isShown]);
   useLayoutEffect(() => {
     const isShown = latest.current.rows.some(({ path }) => path === selected);
-    for (const path of listAncestors(selected)) loader.current?.open.add(path);
+    for (const path of listAncestorPaths(selected)) loader.current?.open.add(path);
     if (isShown) {
       showLine(latest.current.rows.findIndex(({ path }) => path === selected) + latest.current.from);
     } else loadVisible(selected);

@@ -2,6 +2,9 @@ import { useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
 import type { Written } from "../messages.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
+import { listDrafts } from "./changes/drafts.ts";
+import { Path } from "./path.tsx";
+import { toHref } from "./place.ts";
 import { Greeting } from "./greeting.tsx";
 import { Undo } from "./changes/undo.tsx";
 import { Search } from "./search.tsx";
@@ -27,17 +30,20 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
   const [marked, setMarked] = useState(nothing);
   /** True while the form to delete the marked znodes is open. */
   const [isDeleting, setIsDeleting] = useState(false);
-  /** The last write that can be undone, or has lost something; null once the user has dealt with it. */
+  /** The last write that can be undone, or has failed or lost something; null once it is dismissed. */
   const [written, setWritten] = useState<Written | null>(null);
   const onWritten = (next: Written) => {
-    if (next.deletion === undefined ? next.losses?.length : abilities.hasHistory) setWritten(next);
+    if (next.problem || next.losses?.length || (next.deletion && abilities.hasHistory)) setWritten(next);
   };
   if (isDeleting && marked.size === 0) setIsDeleting(false);
   const { mayWrite, isLocal } = abilities;
   const marks: Marks = {
     paths: marked,
     toggle: (each) => setMarked((before) => before.symmetricDifference(new Set([each]))),
+    remove: (paths) => setMarked((before) => before.difference(new Set(paths))),
   };
+  // The tree may no longer lead to a draft: its znode can be deleted.
+  const drafts = new Set(listDrafts().map((draft) => draft.path).filter((each) => each !== path));
   const clear = () => {
     setMarked(nothing);
     setIsDeleting(false);
@@ -55,6 +61,15 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
             marks={mayWrite ? marks : null}
           />
         </div>
+        {drafts.size > 0 && (
+          <p class="marked drafts">
+            Unsaved edits: {[...drafts].map((each) => (
+              <a key={each} href={toHref(each)}>
+                <Path path={each} />
+              </a>
+            ))}
+          </p>
+        )}
         {marked.size > 0 && (
           <p class="marked" role="status">
             <b>{formatInteger(marked.size)} marked</b>
@@ -88,7 +103,14 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
             {path === "/" && isShown && <Greeting key="greeting" ensemble={ensemble} isLocal={isLocal} />}
           </ZnodePanel>
         )}
-      {written !== null && <Undo key={written} written={written} onDone={() => setWritten(null)} />}
+      {written !== null && (
+        <Undo
+          key={written}
+          written={written}
+          hasHistory={abilities.hasHistory}
+          onDone={() => setWritten(null)}
+        />
+      )}
     </div>
   );
 }

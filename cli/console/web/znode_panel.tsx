@@ -6,6 +6,7 @@ import { get, Refused } from "./api.ts";
 import { formatAclEntry } from "./changes/acl_entries.ts";
 import type { Change, Present } from "./changes/change.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
+import { listDrafts } from "./changes/drafts.ts";
 import { buildDataViews, type DataForm, type ReadableData } from "./data_view.ts";
 import { Deleted } from "./deleted.tsx";
 import { History } from "./history.tsx";
@@ -43,6 +44,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
   const [problem, setProblem] = useState<Error | null>(null);
   const [change, setChange] = useState<Change | null>(null);
   const [reads, setReads] = useState(0);
+  const [writes, setWrites] = useState(0);
   useEffect(() => {
     const own = new AbortController();
     let timer: ReturnType<typeof setTimeout>;
@@ -69,6 +71,11 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
       clearTimeout(timer);
     };
   }, [path, changes, reads]);
+  // Without the znode there are no buttons that open a draft.
+  useEffect(() => {
+    if (problem === null || change !== null) return;
+    setChange(listDrafts().find((draft) => draft.path === path)?.change ?? null);
+  }, [problem, change]);
 
   const form = change !== null && (
     <ChangeForm
@@ -79,7 +86,10 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
         setChange(null);
         setReads((count) => count + 1);
       }}
-      onWritten={onWritten}
+      onWritten={(written) => {
+        setWrites((count) => count + 1);
+        onWritten(written);
+      }}
       onRefused={() => setReads((count) => count + 1)}
     />
   );
@@ -136,6 +146,7 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
         <History
           key={details.stat.czxid}
           path={path}
+          writes={writes}
           onPutBack={mayWrite ? (data) => setChange({ op: "putBack", path, data }) : null}
         />
       )}

@@ -37,7 +37,10 @@ export function formatAclEntry({ scheme, id, perms }: AclEntry): string {
   return `${scheme}:${id}:${perms}`;
 }
 
-/** @returns What somebody else set, with each permission of each id that was granted or taken in `mine`. */
+/**
+ * @returns What somebody else set, with each permission of each id that was granted or taken in `mine`. An id
+ *   that either side has removed stays removed.
+ */
 export function mergeAcl(
   before: readonly AclEntry[],
   mine: readonly AclEntry[],
@@ -48,6 +51,7 @@ export function mergeAcl(
     const [old, own, other] = [before, mine, theirs].map((acl) =>
       acl.filter((entry) => entry.scheme === scheme && entry.id === id).map(({ perms }) => perms).join("")
     );
+    if (old !== "" && (own === "" || other === "")) return [];
     const perms = permissions.map(([letter]) => letter)
       .filter((letter) => (own.includes(letter) === old.includes(letter) ? other : own).includes(letter))
       .join("");

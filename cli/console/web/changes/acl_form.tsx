@@ -27,6 +27,8 @@ export function AclForm({ change: { path }, now, ...events }: FormProps<"setAcl"
     setNote(
       now.czxid !== base.czxid
         ? "Somebody else deleted the znode and created it anew. This is the ACL of the new znode."
+        : isMerged && now.acl.join() === entries.map(formatAclEntry).join()
+        ? "Saved: the znode has this ACL."
         : "Somebody else changed the ACL meanwhile." +
           (isMerged ? " Both changes were merged: review the entries." : ""),
     );

@@ -14,7 +14,7 @@ export type Change =
   | {
     readonly op: "putBack";
     readonly path: string;
-    readonly data: Bytes;
+    readonly data: Bytes | null;
   }
   /** Restores a deleted znode and its subtree. */
   | { readonly op: "undelete"; readonly path: string };

@@ -1,4 +1,5 @@
 /** Forms to create a znode, change its data, or restore an old version. */
+import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { isSameBytes } from "../../../../src/base/bytes.ts";
 import { childPath } from "../../../../src/protocol/path.ts";
@@ -21,7 +22,7 @@ export function EditForm({ change: { path }, now, ...events }: FormProps<"set">)
   const [base, setBase] = useState(getDraft<Present>(form, "base") ?? now!);
   const [data, setData] = useState<Bytes | null>(base.data);
   const [note, setNote] = useState("");
-  const isNew = now !== null && (now.czxid !== base.czxid || now.version !== base.version);
+  const isNew = now !== null && isOtherVersion(now, base);
   // If the new version equals the typed data, this user has just saved it, so it is not somebody else's
   // change.
   const isForeign = isNew && hasUnsavedInput(form) && (data === null || !isSameBytes(now.data, data));
@@ -49,33 +50,25 @@ export function EditForm({ change: { path }, now, ...events }: FormProps<"set">)
       title="Edit the data"
       notice={isForeign
         ? (
-          <div class="notice" role="alert">
-            <p>
-              <b>
-                Somebody else{" "}
-                {now.czxid === base.czxid ? `wrote version ${now.version}` : "created the znode anew"}
-              </b>{" "}
-              while you were editing version {base.version}. They changed:
-            </p>
-            <DataDiff before={base.data} after={now.data} />
-            <p class="actions">
-              <button type="button" class="main" onClick={() => merge(now)}>Merge it with my text</button>
-              <button
-                type="button"
-                onClick={() => {
-                  forgetDrafts(form);
-                  startFrom(now, "");
-                }}
-              >
-                Throw my text away
-              </button>
-            </p>
-          </div>
+          <ForeignChange base={base} now={now}>
+            <button type="button" class="main" onClick={() => merge(now)}>Merge it with my text</button>
+            <button
+              type="button"
+              onClick={() => {
+                forgetDrafts(form);
+                startFrom(now, "");
+              }}
+            >
+              Throw my text away
+            </button>
+          </ForeignChange>
         )
         : now === null
         ? <p class="notice" role="alert">Somebody else deleted the znode. Your text stays here.</p>
+        : isNew && hasUnsavedInput(form)
+        ? <p class="notice" role="status">Saved: version {now.version} has your text.</p>
         : note !== "" && <p class="notice" role="status">{note}</p>}
-      ready={isChanged && !isForeign && now !== null
+      ready={isChanged && !isNew && now !== null
         ? {
           request: { op: "set", path, data: data.toBase64(), czxid: base.czxid, version: base.version },
           verb: "Write",
@@ -100,6 +93,30 @@ export function EditForm({ change: { path }, now, ...events }: FormProps<"set">)
         }}
       />
     </Steps>
+  );
+}
+
+function isOtherVersion(now: Present, base: Present): boolean {
+  return now.czxid !== base.czxid || now.version !== base.version;
+}
+
+/** Shows what somebody else wrote after the form was opened. @param children The ways to go on. */
+function ForeignChange({ base, now, children }: {
+  readonly base: Present;
+  readonly now: Present;
+  readonly children: ComponentChildren;
+}) {
+  return (
+    <div class="notice" role="alert">
+      <p>
+        <b>
+          Somebody else {now.czxid === base.czxid ? `wrote version ${now.version}` : "created the znode anew"}
+        </b>{" "}
+        while you were editing version {base.version}. They changed:
+      </p>
+      <DataDiff before={base.data} after={now.data} />
+      <p class="actions">{children}</p>
+    </div>
   );
 }
 
@@ -157,22 +174,42 @@ export function CreateForm({ change: { parent }, ...events }: FormProps<"create"
 }
 
 export function PutBackForm({ change: { path, data }, now, ...events }: FormProps<"putBack">) {
+  /** The state that the user reviews. The form is opened only on a znode that exists. */
+  const [base, setBase] = useState(now!);
+  const { czxid, version } = base;
+  const isNew = now !== null && isOtherVersion(now, base);
   return (
     <Steps
+      key={`${czxid} ${version}`}
       title="Restore an old version"
-      ready={now === null ? null : {
-        request: { op: "set", path, data: data.toBase64(), czxid: now.czxid, version: now.version },
+      ready={now === null || isNew ? null : {
+        request: { op: "set", path, data: data && data.toBase64(), czxid, version },
         verb: "Write",
         then: null,
       }}
-      notice={now === null && <p>Somebody else deleted the znode.</p>}
-      review={() =>
-        now !== null && (
-          <>
-            <p>Write version {now.version + 1}, if nobody else has written since version {now.version}:</p>
-            <DataDiff before={now.data} after={data} />
-          </>
-        )}
+      notice={now === null
+        ? <p>Somebody else deleted the znode.</p>
+        : isNew && (data !== null && isSameBytes(now.data, data)
+          ? <p class="notice" role="status">Saved: version {now.version} has this data.</p>
+          : (
+            <ForeignChange base={base} now={now}>
+              <button
+                type="button"
+                onClick={() => setBase(now)}
+              >
+                Compare with their version
+              </button>
+            </ForeignChange>
+          ))}
+      review={() => (
+        <>
+          <p>
+            Write version {version + 1}
+            {data === null && " with null as its data"}, if nobody else has written since version {version}:
+          </p>
+          <DataDiff before={base.data} after={data ?? nothing} />
+        </>
+      )}
       {...events}
     />
   );

@@ -3,6 +3,7 @@
  * the page asks first.
  */
 import { useState } from "preact/hooks";
+import type { Change } from "./change.ts";
 
 /** Drafts by form, such as `set /path`, then by field. */
 const drafts = new Map<string, Record<string, unknown>>();
@@ -14,6 +15,14 @@ addEventListener("beforeunload", (event) => {
 /** True if any form has input that has been neither saved nor discarded. */
 export function hasDrafts(): boolean {
   return drafts.size > 0;
+}
+
+/** @returns The znode of each draft, and the change that opens its form. */
+export function listDrafts(): { readonly path: string; readonly change: Change }[] {
+  return [...drafts.keys()].map((form) => {
+    const [op, path] = [form.slice(0, form.indexOf(" ")), form.slice(form.indexOf(" ") + 1)];
+    return { path, change: op === "create" ? { op, parent: path } : { op, path } as Change };
+  });
 }
 
 export function hasUnsavedInput(form: string): boolean {

@@ -15,12 +15,14 @@ export async function mergeDraft(
   before: Uint8Array<ArrayBuffer>,
   theirs: Uint8Array<ArrayBuffer>,
 ): Promise<{ readonly draft: Draft; readonly clashes: number } | null> {
-  const [old, now] = await Promise.all([before, theirs].map(async (data) => {
-    const { bytes, isCut } = await unpack(data);
+  const unpacked = await Promise.all([before, theirs].map(unpack));
+  const [old, now] = unpacked.map(({ bytes, isCut }) => {
     const text = isCut ? null : decodeUtf8(bytes);
     return text !== null && isReadable(text) ? text.split("\n") : null;
-  }));
+  });
   if (draft.form !== "text" || old === null || now === null) return null;
   const merged = mergeLines(old, draft.text.split("\n"), now);
-  return merged && { draft: { ...draft, text: merged.lines.join("\n") }, clashes: merged.clashes };
+  // The editor cannot change the compression, so theirs holds.
+  const isPacked = unpacked[1].packing !== null;
+  return merged && { draft: { ...draft, isPacked, text: merged.lines.join("\n") }, clashes: merged.clashes };
 }

@@ -1,12 +1,13 @@
 /** A two-step form: first enter a change, then review its dry run. Only the second step writes. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Preview, Written } from "../../messages.ts";
+import type { Preview } from "../../messages.ts";
 import { post } from "../api.ts";
 import { goTo } from "../place.ts";
 import { Waiting } from "../waiting.tsx";
 import type { Change, FormProps, ReadyChange } from "./change.ts";
 import { forgetDrafts, hasUnsavedInput } from "./drafts.ts";
+import { sendWrite } from "./send_write.ts";
 
 export function Steps(
   { form: owner = "", title, notice, ready, review, children, onDone, onWritten, onRefused }:
@@ -31,14 +32,21 @@ export function Steps(
   const [isBusy, setIsBusy] = useState(false);
   const [isLeaving, setIsLeaving] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
+  /** True after a failed write. A new dry run would describe another write, so only the user starts it. */
+  const [hasFailed, setHasFailed] = useState(false);
   const [refusals, setRefusals] = useState(0);
   const [answer, setAnswer] = useState<
     { readonly asked: string; readonly preview?: Preview; readonly refusal?: string } | null
   >(null);
+  const question = useRef<string | null>(null);
   // A new version of the data needs no new dry run: the form shows that itself.
-  const asked = isReview && ready !== null
-    ? JSON.stringify({ ...ready.request, version: 0, refusals })
-    : null;
+  if (!isBusy) {
+    question.current = isReview && !hasFailed && ready !== null
+      ? JSON.stringify({ ...ready.request, version: 0, refusals })
+      : null;
+  }
+  const asked = question.current;
+  const isConfirming = isReview && !hasFailed;
   const { preview, refusal } = answer?.asked === asked ? answer : { preview: undefined, refusal: undefined };
   useEffect(() => {
     if (asked === null) return setAnswer(null);
@@ -53,7 +61,7 @@ export function Steps(
     );
     return () => own.abort();
   }, [asked]);
-  const isReady = ready !== null && (!isReview || (preview?.znodes ?? 0) > 0);
+  const isReady = ready !== null && (!isConfirming || (preview?.znodes ?? 0) > 0);
   const form = useRef<HTMLFormElement>(null);
   // Remember the focused element before a field takes the focus.
   const [focusBefore] = useState(document.activeElement as HTMLElement | null);
@@ -69,27 +77,39 @@ export function Steps(
     onDone();
   };
   const cancel = () => hasUnsavedInput(owner) ? setIsLeaving(true) : close();
+  const fail = (problem: string) => {
+    // The user may have left the form during the write.
+    if (form.current === null) return onWritten({ problem });
+    setProblem(problem);
+    setIsBusy(false);
+    onRefused();
+  };
   const next = async (event: SubmitEvent) => {
     event.preventDefault();
     if (!isReady || isBusy || isLeaving) return;
     setProblem(null);
-    if (!isReview) return setIsReview(true);
+    setHasFailed(false);
+    if (!isConfirming) return setIsReview(true);
     setIsBusy(true);
     try {
-      const written = await post<Written>("write", { ...ready.request, seen: preview?.seen });
+      const written = await sendWrite(ready.request, preview?.seen);
+      if (written.problem !== undefined && written.deletion === undefined) {
+        setHasFailed(true);
+        return fail(written.problem);
+      }
       close();
       onWritten(written);
-      if (ready.then !== null) goTo(ready.then);
+      if (ready.then !== null && written.problem === undefined) goTo(ready.then);
     } catch (error) {
-      setProblem((error as Error).message);
-      setIsBusy(false);
       setRefusals(refusals + 1);
-      onRefused();
+      fail((error as Error).message);
     }
   };
   const onKeyDown = (event: KeyboardEvent) => {
     if (isBusy) return;
-    if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
+    // A key that is held down since the first step confirms nothing.
+    if (event.key === "Enter" && event.repeat && isReview) event.preventDefault();
+    else if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) {
       event.preventDefault();
       form.current?.requestSubmit();
     } else if (event.key === "Escape") {
@@ -107,7 +127,8 @@ export function Steps(
       onKeyDown={onKeyDown}
     >
       <h2>{title}</h2>
-      {notice}
+      {/* The notice may be about the very write that is in flight. */}
+      {!isBusy && notice}
       {/* Not removed during the review: the fields keep what was typed. */}
       {hasFields && <div class="fields" hidden={isReview}>{children}</div>}
       {preview !== undefined && (
@@ -136,7 +157,7 @@ export function Steps(
               hidden={!!refusal}
               disabled={!isReady || isBusy}
             >
-              {!isReview
+              {!isConfirming
                 ? "Show what will happen"
                 : preview === undefined
                 ? "…"

@@ -31,7 +31,9 @@ export function DeleteForm({ change: { paths }, now, ...events }: FormProps<"del
                   {paths.length === 1 ? "it" : "them"} will be deleted, too.
                 </>
               )
-              : "It has no children."} If somebody creates more meanwhile, nothing is deleted.
+              : paths.length === 1
+              ? "It has no children."
+              : "No other znode is below them."} If somebody creates more meanwhile, nothing is deleted.
           </p>
         </>
       )}

@@ -297,7 +297,7 @@ describe("over HTTP", () => {
     await zk.create("/shop/config/up", "", { mode: "ephemeral" });
     for (const path of ["/shop/config/up", "/shop/config/port", "/shop/config"]) await zk.delete(path);
     const late = await page.post("preview", { op: "undelete", path: "/shop/config/port" });
-    expect(late.body.problem).toContain("its parent /shop/config does not exist");
+    expect(late.body).toMatchObject({ paths: ["/shop/config", "/shop/config/port"] });
     expect((await page.post("preview", { op: "undelete", path: "/shop/never" })).body.problem).toContain(
       "no deletion of /shop/never",
     );

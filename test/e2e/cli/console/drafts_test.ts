@@ -87,6 +87,34 @@ describe.skipIf(chromium === null)("in a browser", () => {
     expect([await has("/goes"), await has("/stays")]).toEqual([false, true]);
   });
 
+  test("a marked znode that is deleted loses its mark", async () => {
+    await plant("/m1", "/m2", "/m3");
+    await using page = await open("/");
+    for (const name of ["m1", "m2", "m3"]) await page.clickOn(`[aria-label="Mark ${name}"]`);
+    await page.browser.untilText("3 marked");
+    await fixture.zk.delete("/m1");
+    await page.browser.untilText("2 marked");
+    await page.browser.click("Delete …");
+    await page.browser.untilText("No other znode is below them");
+    await page.confirm();
+    expect([await has("/m2"), await has("/m3")]).toEqual([false, false]);
+  });
+
+  test("the draft of a deleted znode can be opened and discarded", async () => {
+    await plant("/orphan");
+    await using page = await open("/orphan");
+    await page.browser.click("Edit");
+    await page.fill("textarea", "mine");
+    await fixture.zk.delete("/orphan");
+    await page.show("/");
+    await page.clickOn(".drafts a");
+    await page.browser.until(`document.querySelector("textarea")?.value === "mine"`);
+    await page.browser.click("Cancel");
+    await page.browser.click("Throw it away");
+    await page.show("/");
+    expect(await page.read(".side")).not.toContain("Unsaved");
+  });
+
   test("the list of a restore is that of the subtree that returns", async () => {
     await plant("/bin/first/1", "/bin/second/2");
     for (const path of ["first/1", "first", "second/2", "second"]) await fixture.zk.delete(`/bin/${path}`);

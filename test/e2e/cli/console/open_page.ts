@@ -26,7 +26,9 @@ export function useServer() {
       openPage(["-s", fixture.server.address, "--log-dir", fixture.server.dataDir, ...flags], place),
   };
   beforeAll(async () => {
-    fixture.server = await startServer({ cfg: { "4lw.commands.whitelist": "*" } });
+    fixture.server = await startServer({
+      cfg: { "4lw.commands.whitelist": "*", "znode.container.checkIntervalMs": "100" },
+    });
     fixture.zk = await connect(fixture.server.address, { auth: [{ scheme: "digest", auth: "ann:secret" }] });
   });
   afterAll(async () => {

@@ -1,5 +1,6 @@
 /** The preview of a change is a dry run of its write. */
 import { describe, expect, test } from "bun:test";
+import { until } from "../../../kit/wait.ts";
 import { entryFor } from "../../../unit/cli/lib/subtrees/imports.ts";
 import { chromium } from "./browser.ts";
 import { useServer } from "./open_page.ts";
@@ -161,9 +162,137 @@ describe.skipIf(chromium === null)("in a browser", () => {
       await page.browser.untilText("These znodes exist again, and are not restored: /anew.");
       expect([(await fixture.zk.getData("/anew")).text, await has("/anew/child")]).toEqual(["new", true]);
       await remove(page, "/brief");
-      await page.browser.click("Put back");
-      await page.browser.untilText("Ephemeral znodes cannot be put back: /brief.");
+      expect(await page.read(".undo")).not.toContain("Put back");
     });
+
+    test("brings back a container that the server has deleted with its last child", async () => {
+      await fixture.zk.create("/box", "lid", { mode: "container" });
+      await plant("/box/last");
+      await using page = await open("/");
+      await remove(page, "/box/last");
+      await until("the container is deleted", async () => !await has("/box"));
+      await page.browser.click("Put back");
+      await page.browser.untilText("persistent");
+      await page.browser.until(`!document.querySelector(".undo")`);
+      expect([(await fixture.zk.getData("/box")).text, await has("/box/last")]).toEqual(["lid", true]);
+    });
+
+    test("leaves no znode of its own among the deleted ones", async () => {
+      await plant("/counted/early", "/counted/late");
+      await fixture.zk.delete("/counted/early");
+      await using page = await open("/");
+      await remove(page, "/counted");
+      await page.browser.click("Put back");
+      await page.browser.until(`!document.querySelector(".undo")`);
+      await page.show("/counted");
+      await page.browser.click("Find deleted znodes");
+      await page.browser.untilText("/counted/early");
+      expect(await page.read(".deleted")).not.toContain("zoon-");
+    });
+  });
+
+  test("a write that the server would refuse has no preview", async () => {
+    await fixture.zk.create("/gone-soon", "", { mode: "ephemeral" });
+    await plant("/team", "/svc");
+    for (const path of ["/team", "/svc"]) {
+      await fixture.zk.create(`/zookeeper/quota${path}/zookeeper_limits`, "count=9,bytes=-1", {
+        parents: true,
+      });
+    }
+    await using page = await open("/");
+    for (
+      const [path, button, input, refusal] of [
+        ["/gone-soon", "New child", "child", "Ephemerals cannot have children"],
+        ["/team", "Copy", "/gone-soon/copy", "Ephemerals cannot have children"],
+        ["/zookeeper", "Move", "/moved", "/zookeeper belongs to the server"],
+        ["/svc", "Move", "/team/svc", "/team/svc has a parent /team which has a quota"],
+      ]
+    ) {
+      await page.show(path);
+      await page.browser.click(button);
+      await page.fill(".fields input", input);
+      expect(await page.preview()).toContain(refusal);
+    }
+    await page.show("/zookeeper");
+    await page.browser.click("Delete");
+    await page.browser.untilText("/zookeeper belongs to the server");
+  });
+
+  test("the second click of a double click, or a key that is held down, confirms nothing", async () => {
+    await plant("/twice");
+    await using page = await open("/twice");
+    await page.browser.click("Move");
+    await page.fill(".fields input", "/thrice");
+    await page.preview();
+    const place = await page.browser.evaluate<object>(`{
+      const { x, y } = document.querySelector("button[type=submit]").getBoundingClientRect();
+      window.submits = 0;
+      addEventListener("submit", () => submits++, true);
+      ({ x: x + 5, y: y + 5 });
+    }`);
+    const click = async (clickCount: number) => {
+      for (const type of ["mousePressed", "mouseReleased"]) {
+        await page.browser.send("Input.dispatchMouseEvent", { ...place, type, button: "left", clickCount });
+      }
+    };
+    await click(2);
+    await page.browser.send("Input.dispatchKeyEvent", {
+      type: "keyDown",
+      key: "Enter",
+      text: "\r",
+      autoRepeat: true,
+    });
+    expect(await page.browser.evaluate<number>("submits")).toBe(0);
+    await click(1);
+    await until("the move", () => has("/thrice"));
+  });
+
+  test("an old version is not put back over a newer one unseen, and null stays null", async () => {
+    await fixture.zk.create("/versions", null);
+    await fixture.zk.setData("/versions", "one");
+    await using page = await open("/versions");
+    await page.browser.click("Search the logs");
+    await page.clickOn(".versions li:last-child > button");
+    await page.browser.click("Put this version back …");
+    await page.browser.untilText("with null as its data");
+    await fixture.zk.setData("/versions", "theirs");
+    await page.browser.untilText("Somebody else wrote version 2");
+    await page.browser.until(`document.querySelector("button[type=submit]").disabled`);
+    await page.browser.click("Compare with their version");
+    await page.confirm();
+    expect(await fixture.zk.getData("/versions")).toMatchObject({ data: null, stat: { version: 3 } });
+    await page.browser.until(`document.querySelector(".versions b").innerText === "v3"`);
+  });
+
+  test("a merge keeps the compression of the other change, and line breaks keep the last one", async () => {
+    await fixture.zk.create("/packed", "a\nb\nc\nd");
+    await using page = await open("/packed");
+    await page.browser.click("Edit");
+    await page.fill("textarea", "[1]\n");
+    await page.browser.click("Add line breaks");
+    await page.browser.until(`document.querySelector("textarea").value === "[\\n  1\\n]\\n"`);
+    await page.fill("textarea", "mine\nb\nc\nd");
+    await fixture.zk.setData("/packed", Bun.gzipSync("a\nb\nc\ntheirs"));
+    await page.browser.untilText("(compressed with gzip)");
+    await page.browser.click("Merge it with my text");
+    await page.browser.untilText("Both changes were merged");
+    await page.preview();
+    await page.confirm();
+    const { data } = await fixture.zk.getData("/packed");
+    expect(Buffer.from(Bun.gunzipSync(Uint8Array.from(data!))).toString()).toBe("mine\nb\nc\ntheirs");
+  });
+
+  test("an ACL can be changed without the permission to read", async () => {
+    await plant("/admin");
+    await using page = await open("/admin");
+    for (const acl of ["world:anyone:cdwa", "world:anyone:cdrwa"]) {
+      await page.browser.click("ACL");
+      await page.clickOn(".acl label:nth-child(3) input");
+      await page.preview();
+      await page.confirm();
+      expect(await readAcl("/admin")).toBe(acl);
+      if (acl.endsWith("cdwa")) await page.browser.untilText("No permission to read /admin");
+    }
   });
 
   test("an invalid path gets the shell's reason, and the tree goes on", async () => {

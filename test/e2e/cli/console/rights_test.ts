@@ -16,6 +16,12 @@ test.each([
   ["ip:nonsense:r", "An entry is not ip:ADDRESS[/BITS]:PERMS"],
   ["world:all:r", "An entry is not world:anyone:PERMS"],
   ["auth::cdrwa", "An auth entry needs a login: start the console with --auth digest:user:password"],
+  [
+    `digest: ann:${"A".repeat(27)}=:r`,
+    "An id or its user name begins or ends with a blank. Remove that blank",
+  ],
+  ["sasl:ann :r", "An id or its user name begins or ends with a blank. Remove that blank"],
+  ["sasl:ann lee:r", undefined],
   ["ip:10.0.0.0/8:r", undefined],
 ])("the preview of an ACL with %s has the refusal %p", async (entry, refusal) => {
   await using server = await startServer();

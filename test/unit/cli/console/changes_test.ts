@@ -60,6 +60,8 @@ test.each([
   ["bob:r", "bob:rw", "bob:cr", "bob:crw"],
   ["all:r bob:drw", "all:r bob:rw", "all:r", "all:r"],
   ["all:r bob:drw", "all:r", "all:r bob:r", "all:r"],
+  ["all:r bob:r", "all:r", "all:r bob:rw", "all:r"],
+  ["all:r bob:r", "all:r bob:rw", "all:r", "all:r"],
 ])("the ACL %s, changed to %s and to %s, is merged to %s", (old, own, other, both) => {
   const [before, mine, theirs, merged] = [old, own, other, both].map((text) =>
     text.split(" ").map((entry) => readAclText(`sasl:${entry}`))

@@ -88,6 +88,11 @@ describe("a diff", () => {
     expect(old).not.toBe(now);
   });
 
+  test("of four bytes shows them beside the number", async () => {
+    const [, now] = await formatForDiff(new Uint8Array(), Uint8Array.of(0, 0xff, 0x10, 0x80));
+    expect(now).toStartWith("16715904\n000000  00 ff 10 80 ");
+  });
+
   test("of binary data counts the bytes that it does not show", async () => {
     const [, now] = await formatForDiff(new Uint8Array(20_000), new Uint8Array(20_000).fill(1));
     expect(now).toEndWith(`\n… ${20_000 - 16 * 1024} more bytes differ`);

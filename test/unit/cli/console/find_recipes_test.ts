@@ -7,6 +7,8 @@ import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
 const instance = (id: string, more: object) =>
   JSON.stringify({ name: "api", id, address: "10.0.0.4", ...more });
 const data: Record<string, string> = {
+  "/services/api/00readme": "no instance",
+  "/services/api/zz": "no instance",
   "/services/api/a": instance("a", { port: 8080, sslPort: 8443 }),
   "/services/api/b": instance("b", { port: 8080, enabled: false }),
   // JSON with the same keys that is something else.

@@ -36,7 +36,9 @@ describe("the console answers", () => {
     for (const authorization of [basic("me:other"), basic("päss:word"), "Basic ", "Bearer x"]) {
       expect(statusOf("GET", { host, authorization }, withPassword)).toBe(401);
     }
-    for (const [login, status] of [[":word", null], ["word", 401]] as const) {
+    for (
+      const [login, status] of [[":word", null], ["a:b:word", null], ["a:sword", 401], ["word", 401]] as const
+    ) {
       expect(statusOf("GET", { host, authorization: basic(login) }, { password: "word" })).toBe(status);
     }
     expect(statusOf("GET", { host }, withPassword)).toBe(401);
