@@ -27,8 +27,10 @@ export function Greeting({ ensemble, isLocal }: {
   const waiting = (reply?.recipes ?? []).filter(({ kind, members }) =>
     kind !== "election" && members.some(({ state }) => state === "waits")
   );
-  const isComplete = reply?.limit === null;
-  const incomplete = reply?.limit && <p class="quiet">The list is incomplete: {reply.limit}.</p>;
+  const gap = reply?.limit ??
+    (reply?.unread ? `${formatCount(reply.unread, "znode")} could not be read` : null);
+  const isComplete = reply !== null && gap === null;
+  const incomplete = gap && <p class="quiet">The list is incomplete: {gap}.</p>;
   return (
     <section class="greeting" aria-label="At a glance">
       <div class="quorum">

@@ -127,10 +127,10 @@ test("a znode that may not be read now has no past either", async () => {
 test("a subtree is put back only for a user who could read all of it", async () => {
   await using server = await serveLog("");
   using read = spyOn(deletedSubtree, "readDeletedSubtree");
-  read.mockResolvedValue([{ acl: acls.open }, { acl: acls.closed }] as never);
+  read.mockResolvedValue({ subtree: [{ acl: acls.open }, { acl: acls.closed }] } as never);
   const plan = planUndelete(server.client, server.place, { path: "/gone" }, new AbortController().signal);
   expect((await failure(plan)).message).toStartWith("You lack permission");
-  read.mockResolvedValue([{ relativePath: "", data: null, acl: acls.open }] as never);
+  read.mockResolvedValue({ subtree: [{ relativePath: "", data: null, acl: acls.open }] } as never);
   expect(await planUndelete(server.client, server.place, { path: "/gone" }, new AbortController().signal))
     .toMatchObject({ changes: [{ action: "create" }] });
 });
