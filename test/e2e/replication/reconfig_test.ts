@@ -27,8 +27,10 @@ test("an observer without a log is no source of backups, and loses nothing as th
       .toMatchObject({ code: 1, err });
     expect(existsSync(backup)).toBe(false);
     expect(await runZoon(["backup", "save", "--at", "now", zooCfg, backup])).toMatchObject({ code: 0, err });
+    const refusal = expect.stringMatching(/observer that logs no txns .* Use the data of \S+, which serves/);
     for (const words of [["history", "/"], ["at", "now", "ls", "/"]]) {
-      expect(await runZoon([words[0], "--data-dir", zooCfg, ...words.slice(1)])).toMatchObject({ err });
+      expect(await runZoon([words[0], "--data-dir", zooCfg, ...words.slice(1)]))
+        .toMatchObject({ code: 1, err: refusal });
     }
 
     await client.reconfig({ joining: `server.4=${lineOf(fourth)}` });
