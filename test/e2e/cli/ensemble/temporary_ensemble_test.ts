@@ -86,7 +86,8 @@ test("the bench puts its servers apart, and each form of the report says so", as
   const [text, markdown, csv, json] = runs.map(({ out }) => out);
   expect(JSON.parse(json).parameters.ensemble.networkDelayMs).toBe(80);
   for (const form of [text, markdown]) expect(form).toContain("2 local servers, 80 ms apart");
-  const [titles, cells] = csv.split("\n").map((line) => line.split(","));
+  // The servers' addresses are one quoted cell, with a comma.
+  const [titles, cells] = csv.replace(/".*?"/g, "").split("\n").map((line) => line.split(","));
   expect(cells[titles.indexOf("network_delay")]).toBe("80");
   expect(Number(cells[titles.indexOf("p50_ms")])).toBeGreaterThanOrEqual(80);
 });
