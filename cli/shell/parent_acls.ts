@@ -104,7 +104,15 @@ export class ParentAcls {
         if (!options.parents || !hasParentToCreate(parent) || this.#entries.get(parent)?.exists) break;
       }
     }
-    const acls = await Promise.all(paths.values().map((path) => readParentAcl(client, path)));
+    const read = () => Promise.all(paths.values().map((path) => readParentAcl(client, path)));
+    let acls = await read();
+    const missing = new Set(paths.values().filter((_, at) => acls[at] === null));
+    for (const { path } of creations) missing.delete(path);
+    // A line is about to fail, but this server may only be behind another client's create.
+    if (creations.some(({ path, options }) => !options.parents && missing.has(findParent(client, path)))) {
+      await client.sync("/");
+      acls = await read();
+    }
     if (this.#entries.size + this.#missing.size === 0) this.#sinceMs = performance.now();
     for (const [at, path] of [...paths].entries()) {
       this.forget(path);

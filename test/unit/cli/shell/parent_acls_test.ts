@@ -64,6 +64,22 @@ describe.each([...ways])("%s", (way) => {
     expect(Object.values(rest)).toEqual(Array(8).fill(bob));
   });
 
+  test.each(["create /team/a", "begin; create /free; create /team/a; commit"])(
+    "%s finds a parent that the session's server has yet to apply",
+    async (script) => {
+      const server = await withTeam();
+      const client = await server.connect({ logins });
+      const getAcl = client.getAcl.bind(client);
+      using sync = spyOn(client, "sync");
+      using _lag = spyOn(client, "getAcl").mockImplementation((path) =>
+        getAcl(sync.mock.calls.length === 0 && path === "/team" ? "/missing" : path)
+      );
+      using _connect = spyOn(server, "connect").mockResolvedValueOnce(client);
+      expect((await run(server, way, script)).code).toBe(0);
+      expect(await listAcls(server)).toMatchObject({ "/team/a": bob });
+    },
+  );
+
   test("a create that fails does not lend its ACL", async () => {
     const server = await withTeam();
     await run(server, way, `create /team "" ${open}; create /team/a; create /team; set -p /team/b/c x`);
