@@ -38,7 +38,9 @@ export function splitSegments(line: string, start: number) {
     const closing = quote?.at(-1);
     at = from;
     while (at < line.length && (quote ? line[at] !== closing : !isBlank(line[at]) && !findQuote(line, at))) {
-      at += line[at] === "\\" && quote !== "'" ? 2 : 1;
+      // In `$$'a'`, the second `$` opens no quote.
+      const isPair = line[at] === "\\" ? quote !== "'" : quote === null && line.startsWith("$$", at);
+      at += isPair ? 2 : 1;
     }
     segments.push({ quote, body: line.slice(from, at) });
     if (at >= line.length) return { segments, end: line.length, openQuote: quote };
