@@ -120,7 +120,7 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await page.clickOn("input[name=data]");
     await page.fill("form.search input", "/var/log");
     await page.browser.evaluate(`document.querySelector("form.search").requestSubmit()`);
-    await page.browser.untilText("could not be read");
+    await page.browser.untilText("1 found in");
     expect(await page.read(".results")).toMatch(/^1 found in .*\. 1 could not be read\.[^]*\/logging/);
     await page.browser.click("Locks & services");
     await page.browser.untilText("1 znode could not be read");
