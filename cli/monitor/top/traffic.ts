@@ -2,11 +2,15 @@
 import { z } from "zod";
 import { saysNotInWhitelist } from "../../../src/admin/refusal_text.ts";
 import type { TrafficStatus } from "../../../src/admin/status_view.ts";
+import { zoonVersion } from "../../../src/admin/version.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
+import { buildDate } from "../../../src/io/process/process_info.ts";
 import { sendFourLetterWord } from "../../lib/connect/four_letter_word.ts";
 import type { ServerEvidence } from "../../lib/status/server_evidence.ts";
 import { roundToTwoDecimals } from "../../lib/status/server_rates.ts";
 import type { Measurement } from "./load.ts";
+
+const lastReleaseWithoutTraf = "0.11.0";
 
 const replySchema = z.array(z.object({
   id: z.number(),
@@ -23,15 +27,19 @@ const replySchema = z.array(z.object({
 }));
 
 /** The counts of each process of a server, or why there are none. */
-export type ServerTraffic = readonly TrafficStatus[] | "refused" | "unanswered";
+export type ServerTraffic = readonly TrafficStatus[] | "refused" | "unanswered" | "tooOld";
 
-/** Asks only a Zoon server that serves: Apache's would log the word as a broken request. Never rejects. */
+/** Asks only a server that serves and knows the word. Others log it as too large a request. Never rejects. */
 export async function askForTraffic(
   address: ServerAddress,
   { report }: ServerEvidence,
   timeoutMs: number,
 ): Promise<ServerTraffic> {
-  if (report?.version.includes("-zoon-") !== true) return [];
+  const release = report?.version.split("-zoon-").at(1);
+  if (release === undefined) return [];
+  // A build from between two releases has the number of the earlier one.
+  const isThisBuild = release === zoonVersion && report?.built === buildDate;
+  if (!isThisBuild && !Bun.semver.satisfies(release, `>${lastReleaseWithoutTraf}`)) return "tooOld";
   const answer = await sendFourLetterWord(address, "traf", timeoutMs);
   const text = answer.kind === "text" ? answer.text : "";
   if (saysNotInWhitelist(text, "traf")) return "refused";
@@ -50,10 +58,11 @@ export function explainMissingTraffic(
     const names = servers.filter((_, at) => traffic[at] === kind).map(({ server }) => server);
     return names.length > 1 && names.length === servers.length ? "each server" : names.join(", ");
   };
-  const [refused, unanswered] = [listServers("refused"), listServers("unanswered")];
+  const [refused, unanswered, tooOld] = (["refused", "unanswered", "tooOld"] as const).map(listServers);
   return [
     refused && `To see paths, add traf to 4lw.commands.whitelist of ${refused}.`,
     unanswered && `Paths are missing: ${unanswered} did not answer traf.`,
+    tooOld && `To see paths, upgrade ${tooOld} to a Zoon after ${lastReleaseWithoutTraf}.`,
   ].filter((line) => line !== "");
 }
 

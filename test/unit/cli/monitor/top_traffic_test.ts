@@ -4,7 +4,11 @@ import { chooseStyler } from "../../../../cli/lib/kit/text/style.ts";
 import { readReplies } from "../../../../cli/lib/status/server_evidence.ts";
 import { computeEnsembleLoad } from "../../../../cli/monitor/top/load.ts";
 import { formatLoadScreen } from "../../../../cli/monitor/top/load_text.ts";
-import { computeRequestLoads, explainMissingTraffic } from "../../../../cli/monitor/top/traffic.ts";
+import {
+  askForTraffic,
+  computeRequestLoads,
+  explainMissingTraffic,
+} from "../../../../cli/monitor/top/traffic.ts";
 
 const row = (id: number, path: string, requests: number, bytes = 0, errors = 0) => (
   { id, client: "10.0.0.1", operation: "getData", path, requests, bytes, errors }
@@ -47,6 +51,31 @@ test("one line names the servers that refuse traf", () => {
   expect(explainMissingTraffic({ atMs: 0, servers, traffic: ["unanswered", "refused"] })).toEqual([
     "To see paths, add traf to 4lw.commands.whitelist of zk2:2181.",
     "Paths are missing: zk1:2181 did not answer traf.",
+  ]);
+});
+
+test("a server that does not know traf is not asked", async () => {
+  const words: string[] = [];
+  using listener = Bun.listen({
+    hostname: "127.0.0.1",
+    port: 0,
+    socket: {
+      data(socket, word) {
+        words.push(word.toString().trim());
+        socket.end("[]");
+      },
+    },
+  });
+  const servers = ["3.9.7-zoon-0.11.0", "3.9.7-zoon-0.9.0", "3.9.7", "3.9.7-zoon-0.12.0"].map((version, at) =>
+    readReplies(`zk${at}:2181`, {
+      srvr: `Zookeeper version: ${version}, built on 2027-01-05 10:00 UTC\nZxid: 0x1\nMode: follower\n`,
+    })
+  );
+  const address = { host: "127.0.0.1", port: listener.port };
+  const traffic = await Promise.all(servers.map((each) => askForTraffic(address, each, 60_000)));
+  expect(words).toEqual(["traf"]);
+  expect(explainMissingTraffic({ atMs: 0, servers, traffic })).toEqual([
+    "To see paths, upgrade zk0:2181, zk1:2181 to a Zoon after 0.11.0.",
   ]);
 });
 
