@@ -26,6 +26,11 @@ const recipesMax = 200;
 const membersMax = 20;
 /** Maximum number of children that are read to find an instance of a service. */
 const probesMax = 20;
+/** Those could be all the data of a large tree. So after this many bytes, only `probesMin` are read. */
+const probeBytesMax = 2_000_000;
+const probesMin = 2;
+/** What each read adds to those bytes, besides its data. */
+const bytesPerProbe = 1000;
 const labelCharacters = 80;
 const recentMs = 60 * 60_000;
 const changesMax = 20;
@@ -39,6 +44,12 @@ const serviceInstance = z.object({
   sslPort: z.number().nullable().catch(null),
   enabled: z.boolean().catch(true),
 });
+
+/** What the search for services has read so far. */
+interface Probed {
+  bytes: number;
+  readonly unread: Set<string>;
+}
 
 /** @throws {ZkError} If the connection is lost. */
 export async function findRecipes(
@@ -56,7 +67,7 @@ export async function findRecipes(
     if (changes.length >= 100 * changesMax) changes = selectNewest(changes);
   };
   let found = 0;
-  const unread = new Set<string>();
+  const probed: Probed = { bytes: 0, unread: new Set() };
   const findAt = async (znode: Visited) => {
     const names = [...znode.children?.names() ?? []];
     const isKazoos = znode.path.endsWith(kazooLockSuffix) && !znode.path.endsWith(`/${kazooLockSuffix}`);
@@ -64,7 +75,7 @@ export async function findRecipes(
     const line = isKazoos
       ? recognizeKazooSemaphore(path, await listChildren(client, path), names)
       : recognizeRecipe(names, path) ?? await readSemaphore(client, path, names) ??
-        await readService(client, path, znode.children!, unread);
+        await readService(client, path, znode.children!, probed);
     if (line === null) return;
     if (++found > recipesMax) return time.abort(`the search stopped after ${recipesMax} results`);
     recipes.push(await readRecipeView(client, path, line));
@@ -77,7 +88,7 @@ export async function findRecipes(
     for (let at = 0; at < parents.length && !time.signal.aborted; at += parentsAtOnce) {
       await Promise.all(parents.slice(at, at + parentsAtOnce).map(findAt));
     }
-  }, unread);
+  }, probed.unread);
   recipes.sort((one, other) => one.path < other.path ? -1 : 1);
   return { recipes, changes: selectNewest(changes), ...end };
 }
@@ -157,7 +168,7 @@ async function readService(
   client: ZooKeeper,
   path: string,
   children: ChildList,
-  unread: Set<string>,
+  probed: Probed,
 ): Promise<RecipeLine | null> {
   const { ephemeral = [], other = [] } = Object.groupBy(children.names(), (_, at) => {
     const stat = children.statAt(at);
@@ -166,12 +177,15 @@ async function readService(
   const names = ephemeral.concat(other);
   const probes = [...new Set([...names.slice(0, probesMax / 2), ...names.slice(-probesMax / 2)])];
   for (const [at, name] of probes.entries()) {
+    if (at >= probesMin && probed.bytes >= probeBytesMax) break;
     const child = childPath(path, name);
-    const instance = await client.getData(child).then(({ text }) => parseInstance(text), (error) => {
+    const text = await client.getData(child).then(({ text }) => text, (error) => {
       if (!(error instanceof ZkError && client.state === "connected")) throw error;
-      if (error instanceof NoAuthError) unread.add(child);
-      return null;
+      if (error instanceof NoAuthError) probed.unread.add(child);
+      return "";
     });
+    probed.bytes += bytesPerProbe + text.length;
+    const instance = parseInstance(text);
     // The name of a sequential instance has a number after the id.
     if (instance === null || !name.startsWith(instance.id) || !path.endsWith(`/${instance.name}`)) continue;
     const rest = names.filter((each) => !probes.slice(0, at + 1).includes(each));

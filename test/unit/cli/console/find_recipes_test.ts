@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { slowTest } from "../../../kit/quick_run.ts";
 import type { Stat } from "../../../../mod.ts";
 import { findRecipes } from "../../../../cli/console/find_recipes.ts";
@@ -35,6 +35,19 @@ slowTest("services are found by their instances, leaders by their names", async 
       ["/locks", "election", "host-1"],
       ["/services/api", "service", "10.0.0.4:8080, 8443 (TLS)", "10.0.0.4:8080"],
     ]);
+});
+
+slowTest("the search for services does not read all the data of a large tree", async () => {
+  const large = new FakeTree();
+  const value = new Uint8Array(100_000).fill(0x61);
+  for (let parent = 0; parent < 50; parent++) {
+    large.add(`/p${parent}`);
+    for (let child = 0; child < 20; child++) large.nodes.set(`/p${parent}/c${child}`, value);
+  }
+  const client = fakeZooKeeper(large);
+  const getData = spyOn(client, "getData");
+  await findRecipes(client, "/", new AbortController().signal);
+  expect(getData.mock.calls.length).toBeWithin(50, 200);
 });
 
 test("what was written in the last hour is told, the newest first", async () => {
