@@ -8,8 +8,10 @@ import { type Acl, ErrorCode, NoNodeError, Perms, type ZooKeeper } from "../../m
 import { createWithoutStat } from "../../src/client/internals.ts";
 import { computeAclKey, isOpenAcl, parseAclEntry } from "../lib/kit/text/acl_text.ts";
 import {
+  blankAtEdgeProblem,
   describeWrongId,
   findViolatedIdSyntax,
+  hasBlankAtEdge,
   isAuthEntry,
   refuseLockout,
   showAcl,
@@ -156,9 +158,8 @@ function readAcl(change: Write<"setAcl">, oldAcl: readonly Acl[], allows: PastRi
   for (const form of new Set(acl.map(findViolatedIdSyntax))) {
     if (form) complaints.push(`An entry is not ${form}`);
   }
-  // A user's name may have blanks, but at its edge they come from pasting.
-  if (acl.some(({ id }) => /^\s|\s(:|$)/.test(id ?? "") && oldAcl.every((old) => old.id !== id))) {
-    complaints.push("An id or its user name begins or ends with a blank. Remove that blank");
+  if (acl.some((entry) => hasBlankAtEdge(entry) && oldAcl.every(({ id }) => id !== entry.id))) {
+    complaints.push(blankAtEdgeProblem);
   }
   if (acl.some((entry) => isAuthEntry(entry) && !allows([{ ...entry, perms: Perms.all }], Perms.all, true))) {
     complaints.push("An auth entry needs a login: start the console with --auth digest:user:password");

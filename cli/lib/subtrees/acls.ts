@@ -114,6 +114,13 @@ export function refuseLockout(acl: readonly Acl[]): void {
   throw wrongUsage(`${lockout}\nNothing was written, since only the super user could change this ACL again`);
 }
 
+export const blankAtEdgeProblem = "An id or its user name begins or ends with a blank. Remove that blank";
+
+/** A user's name may have blanks, but at its edge they come from pasting. */
+export function hasBlankAtEdge(entry: Acl): boolean {
+  return !isAuthEntry(entry) && /^\s|\s(:|$)/.test(entry.id ?? "");
+}
+
 export function describeLockout(acl: readonly Acl[]): string | undefined {
   const lockout = findLockout(acl);
   return lockout && (describeWrongId(acl) ?? `The ACL ${lockout}`);

@@ -1,9 +1,11 @@
 import { type CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import {
+  blankAtEdgeProblem,
   describeLockout,
   describeWrongId,
   findViolatedIdSyntax,
+  hasBlankAtEdge,
   refuseLockout,
 } from "../../lib/subtrees/acls.ts";
 import type { OperandSpec } from "../shell_command.ts";
@@ -34,6 +36,7 @@ export const aclOperand: OperandSpec = {
       );
     }
     refuseLockout(acl);
+    if (acl.some(hasBlankAtEdge)) throw wrongUsage(blankAtEdgeProblem);
   },
 };
 

@@ -34,3 +34,14 @@ test.each(["world:anyone:r", "world:anyone:cdrwa,digest:bob:secret:r"])(
     expect(server.read()).toEqual({ "/db": ["x", acl] });
   },
 );
+
+test("a user's name may have a blank inside, but not at its edge", async () => {
+  const server = await new ImportServer().plant({ "/db": ["x"] });
+  const setFor = (user: string) =>
+    server.run(`setAcl /db "world:anyone:cdrwa,digest:${user}:RYbu6l5aZwqon8VWmkcGvezdzfc=:r"`);
+  for (const user of [" ann", "ann "]) {
+    expect(await setFor(user)).toMatchObject({ code: 2, err: expect.stringContaining("Remove that blank") });
+  }
+  expect(server.read()).toEqual({ "/db": ["x"] });
+  expect((await setFor("ann lee")).code).toBe(0);
+});
