@@ -104,7 +104,7 @@ export async function planTransfer(
   for (const path of quotas) await refuseLostQuota(client, request, path);
   const warnings = [
     ...plan.warnings,
-    ...describeSkippedQuotas(from, leftOut),
+    ...describeSkippedQuotas(client, from, leftOut),
     ...describeSkippedEphemerals(skipped),
   ];
   if (nodes.some(({ kind }) => kind === undefined)) {
@@ -259,11 +259,16 @@ async function moveQuotaOrWarn(
 }
 
 /** @param quotas Paths relative to `root`. */
-export function describeSkippedQuotas(root: string, quotas: readonly string[]): string[] {
+export function describeSkippedQuotas(
+  { chroot }: ZooKeeper,
+  root: string,
+  quotas: readonly string[],
+): string[] {
   const paths = quotas.map((path) => joinSubtreePath(root, path)).join(", ");
+  const where = chroot === "" ? "" : "in a session without a chroot, ";
   return paths === ""
     ? []
-    : [`The quota of ${paths} was left out; listquota prints it, and setquota sets it`];
+    : [`The quota of ${paths} was left out; ${where}listquota prints it, and setquota sets it`];
 }
 
 export function describeSkippedEphemerals(skipped: number): string[] {

@@ -73,7 +73,9 @@ export const exportCommand = defineCommand({
     const nodes = dropEphemerals(all).sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);
     if (nodes.length === 0) throw failure(`${path} is ephemeral and cannot be exported`, { path });
     for (const warning of describeSkippedEphemerals(all.length - nodes.length)) shell.warn(warning);
-    for (const warning of describeSkippedQuotas(path, await findQuotas(client, path))) shell.warn(warning);
+    for (const warning of describeSkippedQuotas(client, path, await findQuotas(client, path))) {
+      shell.warn(warning);
+    }
     if (isDirectoryOperand(file)) return await exportDirectory(call, nodes, shell);
     // Imported lazily, because its schemas would slow down the start of every command.
     const { subtreeToJson } = await import("../../lib/subtrees/subtree_json.ts");

@@ -159,3 +159,10 @@ test.each([
   expect(err).toContain(reason);
   expect((await server.run("delquota /app/a\nmv /app /team/app")).code).toBe(0);
 });
+
+test("a move under a chroot says that only a session without one can move the quota", async () => {
+  const server = await new ImportServer().plant(source);
+  await server.run("setquota -N 5 /app/a");
+  const { err } = await server.run("mv /a /moved", { chroot: "/app" });
+  expect(err).toContain("The quota of /a was left out; in a session without a chroot, listquota prints it");
+});
