@@ -12,7 +12,14 @@ for (const workers of process.platform === "linux" ? [1, 2] : [1]) {
   test(`no connection, write or watch event is lost, with --workers ${workers}`, async () => {
     const flags = ["--workers", String(workers)];
     await using ensemble = await createEnsemble(alike("zoon"), {
-      cfg: { holdClientsMs: "60000", silentLeaderMs: "3000", flushDelay: workers === 1 ? "2" : "0" },
+      cfg: {
+        holdClientsMs: "60000",
+        silentLeaderMs: "3000",
+        // A leader that has just read its log for a learner may be silent for this long. It must be well
+        // below the 9 s for which a session of 30 s is held.
+        syncLimit: "10",
+        flushDelay: workers === 1 ? "2" : "0",
+      },
       flags,
     });
     for (const fault of Object.keys(leaderFaults) as LeaderFault[]) {
