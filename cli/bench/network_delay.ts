@@ -9,7 +9,7 @@ const tolerance = { share: 0.1, ms: 0.5 };
 /** An answer takes a round trip and an fsync, so a time limit must allow for this many round trips. */
 const roundTripsPerLimit = 2;
 
-/** @throws {CliError} If a server would give its peers up, as they answer too late. */
+/** @throws {CliError} If `syncLimit` or `initLimit` is too short for the delay. */
 export function checkQuorumHolds({ networkDelayMs = 0, set }: EnsemblePlan): void {
   const settings = new Map([...localSettings, ...set.map((line) => line.split("=") as [string, string])]
     .map(([key, value]) => [key.trim(), Number(value)]));

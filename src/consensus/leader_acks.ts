@@ -3,9 +3,9 @@
  *
  * Problem: a write at a follower takes two round trips: request and proposal, then ack and COMMIT.
  *
- * Idea: a txn on the disks of a quorum is committed, whoever knows it. With three voters, the leader and one
- * follower are a quorum. So after its fsync the leader sends LEADERACK, and the follower commits that txn as
- * soon as its own disk has it, too.
+ * Idea: a txn is committed once a quorum has it on disk, even before the leader knows that. With three
+ * voters, the leader and one follower are a quorum. So after its fsync the leader sends LEADERACK, and the
+ * follower commits that txn as soon as its own disk has it, too.
  *
  * A follower can then be ahead of its leader: `committed at the follower <= min(told, durable there)`, where
  * _told_ is the newest LEADERACK that it was sent. Until the leader has caught up, it must neither answer a

@@ -67,7 +67,8 @@ export function formatLoadScreen(
     ).map((line) => truncateToWidth(line, width)),
     ...notes.flatMap((note) => wrapText(note, width)),
   ];
-  // Each table has an empty line and its titles. The requests get two thirds of the rows, or what is left.
+  // Each table needs an empty line and a line of titles. The requests get two thirds of the other rows, and
+  // any rows that the clients do not need.
   const shared = rows - lines.length - 4;
   const forRequests = Math.max(Math.ceil(shared * 2 / 3), shared - load.clients.length);
   if (forRequests > 0 && load.requests.length > 0) {
