@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { binary } from "../packaging/executable/build.ts";
 import { bin, root } from "../packaging/repository.ts";
-import { runProcess } from "../test/kit/process.ts";
+import { runProcess } from "../test/kit/processes/process.ts";
 import { withSection } from "../test/kit/doc_section.ts";
 import { readmeFile, readmeWithHeadline } from "./headline.ts";
 import { Rig, type RigOptions } from "./rig.ts";

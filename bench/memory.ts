@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** `npm run bench:memory`: the peak memory of three servers under leaks, floods and faults. Linux only. */
 import { readFileSync, rmSync } from "node:fs";
-import { sampleCfg } from "../test/kit/ensemble.ts";
+import { sampleCfg } from "../test/kit/processes/ensemble.ts";
 import { LocalEnsemble } from "../src/local_ensemble/local_ensemble.ts";
 import { LocalServer, type ServerPlace } from "../src/local_ensemble/local_server.ts";
 import { benchCommand, runBench } from "./command.ts";

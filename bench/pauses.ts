@@ -5,7 +5,7 @@ import { sendFourLetterWord } from "../cli/lib/connect/four_letter_word.ts";
 import { forEachPipelined } from "../cli/lib/subtrees/subtree.ts";
 import type { ServerAddress as Address } from "../src/client/connection_string.ts";
 import { freePort } from "../src/local_ensemble/free_port.ts";
-import { writeKeyStore } from "../test/kit/tls_crowd.ts";
+import { writeKeyStore } from "../test/kit/tls/tls_crowd.ts";
 import { createFlags, opcode } from "../test/wire/codes.ts";
 import { WireConnection } from "../test/wire/connection.ts";
 import { bodies, concat, connectFrame, openAcl, requestFrame, type SubOp } from "../test/wire/frames.ts";

@@ -2,9 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { readSystemFile } from "../src/io/process/system_file.ts";
 import { freePort } from "../src/local_ensemble/free_port.ts";
-import { alike, createEnsemble, sampleCfg } from "../test/kit/ensemble.ts";
+import { alike, createEnsemble, sampleCfg } from "../test/kit/processes/ensemble.ts";
 import type { ApacheVersion } from "../test/interop/apache_install.ts";
-import { startServer as startKitServer } from "../test/kit/server.ts";
+import { startServer as startKitServer } from "../test/kit/processes/server.ts";
 import { type Rig, startChild } from "./rig.ts";
 
 /** The product that is measured. */

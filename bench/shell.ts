@@ -1,7 +1,7 @@
 /** Times `zoon shell` and Apache's shell as a script calls them, on the same server. */
 import { connect } from "../mod.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
-import { runProcess } from "../test/kit/process.ts";
+import { runProcess } from "../test/kit/processes/process.ts";
 import { alternate } from "./load.ts";
 import type { Row } from "./ratio_table.ts";
 import type { Rig } from "./rig.ts";

@@ -4,8 +4,8 @@
  */
 import { Option } from "@commander-js/extra-typings";
 import { formatMarkdownTable } from "../cli/bench/report/formats.ts";
-import { alike, createEnsemble, sampleCfg, startLedBy } from "../test/kit/ensemble.ts";
-import { othersThan } from "../test/kit/leader_faults.ts";
+import { alike, createEnsemble, sampleCfg, startLedBy } from "../test/kit/processes/ensemble.ts";
+import { othersThan } from "../test/kit/processes/leader_faults.ts";
 import { benchCommand, runBench } from "./command.ts";
 import type { Rig } from "./rig.ts";
 import type { Side } from "./servers.ts";

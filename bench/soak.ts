@@ -8,9 +8,9 @@ import { CertificateFiles } from "../cli/lib/certificates/certificate_files.ts";
 import { freePort } from "../src/local_ensemble/free_port.ts";
 import { connect } from "../mod.ts";
 import { binary } from "../packaging/executable/build.ts";
-import { onCleanUp } from "../test/kit/clean_up.ts";
-import { alike, createEnsemble, type Member, sampleCfg } from "../test/kit/ensemble.ts";
-import { makeTempDir } from "../test/kit/temporary.ts";
+import { onCleanUp } from "../test/kit/runner/clean_up.ts";
+import { alike, createEnsemble, type Member, sampleCfg } from "../test/kit/processes/ensemble.ts";
+import { makeTempDir } from "../test/kit/processes/temporary.ts";
 import { until } from "../test/kit/wait.ts";
 import { memoryMb } from "./servers.ts";
 

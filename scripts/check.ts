@@ -2,7 +2,7 @@
 /** Every check that reads the sources without running them: format, lint, types, imports, tags, mutations. */
 import { entryPoints } from "./layers.ts";
 import { bin, tsc } from "../packaging/repository.ts";
-import { makeScriptSuite, runSuites, type Suite } from "../test/kit/suites.ts";
+import { makeScriptSuite, runSuites, type Suite } from "../test/kit/runner/suites.ts";
 
 export function listChecks(): Suite[] {
   return [

@@ -5,7 +5,7 @@
  * - Tests use test/kit/failure.ts, not `expect().rejects` or `.resolves`.
  * - No test has `.only`, or a snapshot that Bun writes by itself.
  * - Tests leave processes, temporary directories, proxies and waits to test/kit/.
- * - No test has a short time limit of its own: test/kit/preload.ts sets the limits.
+ * - No test has a short time limit of its own: test/kit/runner/preload.ts sets the limits.
  * - No path is cut out of a file URL.
  * - Outside the tests, no template has a line break inside a placeholder.
  * - No block of several lines begins on the line of its brace, as the formatter can leave it after `else`.
@@ -126,15 +126,15 @@ const plugin = {
         };
         return {
           ImportDeclaration(node: Node) {
-            if (processImport.test(read(node))) report(node, "this starts processes", "process.ts");
+            if (processImport.test(read(node))) report(node, "this starts processes", "processes/process.ts");
             if (temporaryImport.test(read(node))) {
-              report(node, "this makes a temporary directory", "temporary.ts");
+              report(node, "this makes a temporary directory", "processes/temporary.ts");
             }
           },
           "MemberExpression[object.name='Bun'][property.name=/^(spawn|spawnSync|[$])$/]": (node: Node) =>
-            report(node, "this starts a process", "process.ts"),
+            report(node, "this starts a process", "processes/process.ts"),
           CallExpression(node: Node) {
-            if (proxyCall.test(read(node))) report(node, "this is a proxy", "proxy.ts");
+            if (proxyCall.test(read(node))) report(node, "this is a proxy", "network/proxy.ts");
           },
           WhileStatement: checkLoop,
           DoWhileStatement: checkLoop,

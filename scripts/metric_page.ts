@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatPrometheus } from "../src/admin/http/prometheus.ts";
-import { statusWithAllMetrics } from "../test/kit/status.ts";
+import { statusWithAllMetrics } from "../test/kit/serving/status.ts";
 import { metricTexts } from "./metric_texts.ts";
 import { root } from "../packaging/repository.ts";
 

@@ -10,7 +10,7 @@ import { pathToFileURL } from "node:url";
 import { connect } from "../mod.ts";
 import { Election, Group, Mutex, Services } from "../recipes.ts";
 import { Browser, chromium } from "../test/e2e/cli/console/browser.ts";
-import { zoonBinary } from "../test/kit/zoon.ts";
+import { zoonBinary } from "../test/kit/processes/zoon.ts";
 import { root } from "../packaging/repository.ts";
 
 const config = {

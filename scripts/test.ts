@@ -8,8 +8,14 @@ import { listChecks } from "./check.ts";
 import { root } from "../packaging/repository.ts";
 import { longVariable } from "../test/interop/long.ts";
 import { describeInterop } from "../test/interop/main.ts";
-import { builtVariable, quickVariable } from "../test/kit/run_variables.ts";
-import { buildSuite, makeScriptSuite, runSuites, serverFlags, type Suite } from "../test/kit/suites.ts";
+import { builtVariable, quickVariable } from "../test/kit/runner/run_variables.ts";
+import {
+  buildSuite,
+  makeScriptSuite,
+  runSuites,
+  serverFlags,
+  type Suite,
+} from "../test/kit/runner/suites.ts";
 
 const groups = ["check", "unit", "sim", "e2e", "conformance", "fuzz"];
 

@@ -1,9 +1,9 @@
 /** The rows of the table in which fsyncs are slow, or all file calls block. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Chance } from "../../test/kit/chance.ts";
-import type { Ensemble, Member } from "../../test/kit/ensemble.ts";
-import { othersThan } from "../../test/kit/leader_faults.ts";
+import { Chance } from "../../test/kit/memory/chance.ts";
+import type { Ensemble, Member } from "../../test/kit/processes/ensemble.ts";
+import { othersThan } from "../../test/kit/processes/leader_faults.ts";
 import { createFlags } from "../../test/wire/codes.ts";
 import { WireSession } from "../../test/wire/session.ts";
 import { atMost } from "./clients.ts";

@@ -2,8 +2,8 @@
 import { readdirSync } from "node:fs";
 import { connect } from "../../mod.ts";
 import { Mutex } from "../../src/recipes/mutex.ts";
-import type { Member } from "../../test/kit/ensemble.ts";
-import { othersThan } from "../../test/kit/leader_faults.ts";
+import type { Member } from "../../test/kit/processes/ensemble.ts";
+import { othersThan } from "../../test/kit/processes/leader_faults.ts";
 import { diskFailures } from "./disk_failures.ts";
 import { until } from "../../test/kit/wait.ts";
 import { delayFsyncs, delayLookups, dropPackets, failLookups, setAddress } from "./machine.ts";

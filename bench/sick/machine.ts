@@ -5,8 +5,8 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readlinkSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Ensemble, Member } from "../../test/kit/ensemble.ts";
-import { unshare } from "../../test/kit/namespaces.ts";
+import type { Ensemble, Member } from "../../test/kit/processes/ensemble.ts";
+import { unshare } from "../../test/kit/processes/namespaces.ts";
 
 /** Names the network namespace in which the benchmark was started. */
 const outerVariable = "ZOON_BENCH_OUTER_NETWORK";

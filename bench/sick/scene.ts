@@ -1,7 +1,7 @@
 /** What a row of the table consists of, and how its cell is written. */
-import type { Ensemble, Member } from "../../test/kit/ensemble.ts";
+import type { Ensemble, Member } from "../../test/kit/processes/ensemble.ts";
 import type { Target } from "../../test/wire/connection.ts";
-import { othersThan } from "../../test/kit/leader_faults.ts";
+import { othersThan } from "../../test/kit/processes/leader_faults.ts";
 import type { Clients } from "./clients.ts";
 
 /** Three servers that serve, each with a writer and a reader that know no other server. */

@@ -1,8 +1,8 @@
 import { expect } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { slowTest } from "../../test/kit/quick_run.ts";
-import { makeTempDir } from "../../test/kit/temporary.ts";
+import { slowTest } from "../../test/kit/runner/quick_run.ts";
+import { makeTempDir } from "../../test/kit/processes/temporary.ts";
 import { findMisplacedTags } from "../doc_tags.ts";
 
 slowTest("a tag inside a line is found, if users see its comment", () => {

@@ -1,10 +1,10 @@
 import { expect } from "bun:test";
-import { slowTest } from "../../test/kit/quick_run.ts";
+import { slowTest } from "../../test/kit/runner/quick_run.ts";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { bin, root } from "../../packaging/repository.ts";
-import { runProcess } from "../../test/kit/process.ts";
-import { makeTempDir } from "../../test/kit/temporary.ts";
+import { runProcess } from "../../test/kit/processes/process.ts";
+import { makeTempDir } from "../../test/kit/processes/temporary.ts";
 
 /** Lints a file with these lines in each folder. @returns The findings, as `folder:line`. */
 async function findings(

@@ -3,7 +3,7 @@
  * have to delete.
  */
 import { ZkError } from "../../mod.ts";
-import type { Chance } from "../kit/chance.ts";
+import type { Chance } from "../kit/memory/chance.ts";
 import { RecordedClient } from "./recorded_client.ts";
 import type { Recording } from "./recording.ts";
 

@@ -8,8 +8,8 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ConnectionLossError, openClient, type ZooKeeper } from "../../mod.ts";
-import { Chance } from "../kit/chance.ts";
-import { alike, createEnsemble, sampleCfg } from "../kit/ensemble.ts";
+import { Chance } from "../kit/memory/chance.ts";
+import { alike, createEnsemble, sampleCfg } from "../kit/processes/ensemble.ts";
 
 /** Options of a run. */
 export interface DamageOptions {

@@ -2,9 +2,9 @@
  * Faults of a running ensemble. Each fault ends by itself. If the round ends first, the caller repairs the
  * network and restarts the servers.
  */
-import type { Chance } from "../kit/chance.ts";
+import type { Chance } from "../kit/memory/chance.ts";
 import { clients, type Link, link, linkBothWays } from "../../src/local_ensemble/links.ts";
-import type { Ensemble, Member } from "../kit/ensemble.ts";
+import type { Ensemble, Member } from "../kit/processes/ensemble.ts";
 import type { Disturbance } from "./recording.ts";
 import type { SmallDisk } from "./small_disk.ts";
 

@@ -3,7 +3,7 @@
  * session has ended it opens another one.
  */
 import { ConnectionLossError, ZkError, type ZooKeeper } from "../../mod.ts";
-import type { Chance } from "../kit/chance.ts";
+import type { Chance } from "../kit/memory/chance.ts";
 import { RecordedClient } from "./recorded_client.ts";
 import type { Recording } from "./recording.ts";
 

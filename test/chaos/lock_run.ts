@@ -6,9 +6,9 @@
  */
 import { createInterface } from "node:readline";
 import { type Ensemble, startEnsemble } from "../../testing.ts";
-import { Chance } from "../kit/chance.ts";
-import { type RunningProcess, startProcess } from "../kit/process.ts";
-import { type Proxy, startProxy } from "../kit/proxy.ts";
+import { Chance } from "../kit/memory/chance.ts";
+import { type RunningProcess, startProcess } from "../kit/processes/process.ts";
+import { type Proxy, startProxy } from "../kit/network/proxy.ts";
 import { until } from "../kit/wait.ts";
 
 /** Options of a run. */

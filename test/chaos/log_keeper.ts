@@ -12,7 +12,7 @@ import { nodeDisk } from "../../src/io/disk/node_disk.ts";
 import { counterOf } from "../../src/protocol/zxid.ts";
 import { type DatedFile, listByZxid } from "../../src/storage/file_names.ts";
 import { LogFileReader } from "../../src/storage/log/log_file_reader.ts";
-import type { Member } from "../kit/ensemble.ts";
+import type { Member } from "../kit/processes/ensemble.ts";
 import { type TakenTxns, TxnLogs } from "./txn_logs.ts";
 
 /**

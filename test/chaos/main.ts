@@ -6,8 +6,8 @@
 import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { runProcessSync } from "../kit/process.ts";
-import { keepTempDir, makeTempDir } from "../kit/temporary.ts";
+import { runProcessSync } from "../kit/processes/process.ts";
+import { keepTempDir, makeTempDir } from "../kit/processes/temporary.ts";
 import { type ChaosReport, ChaosRun } from "./chaos_run.ts";
 import { damageAgainAndAgain } from "./damage_run.ts";
 import { faults } from "./faults.ts";

@@ -1,8 +1,8 @@
 /** Puts more load on an ensemble than it can handle. It must keep its leader. */
 import { connect } from "../../mod.ts";
 import { load } from "../../bench/load.ts";
-import { alike, createEnsemble, type Ensemble, sampleCfg } from "../kit/ensemble.ts";
-import type { Flavor } from "../kit/server.ts";
+import { alike, createEnsemble, type Ensemble, sampleCfg } from "../kit/processes/ensemble.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 
 /** Options of a run. */
 export interface SaturationOptions {

@@ -1,9 +1,9 @@
 /** A small disk that can be filled: a tmpfs in this process's own mount namespace. */
 import { closeSync, cpSync, existsSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { onCleanUp } from "../kit/clean_up.ts";
-import { runProcessSync, startProcess } from "../kit/process.ts";
-import { unshare } from "../kit/namespaces.ts";
+import { onCleanUp } from "../kit/runner/clean_up.ts";
+import { runProcessSync, startProcess } from "../kit/processes/process.ts";
+import { unshare } from "../kit/processes/namespaces.ts";
 
 /** Size of the disk: room for a dozen snapshots and preallocated logs. */
 const sizeMb = 512;

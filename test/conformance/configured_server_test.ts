@@ -6,7 +6,7 @@
 import { expect } from "bun:test";
 import { createFlags } from "../wire/codes.ts";
 import { fourLetterWord } from "../../src/local_ensemble/four_letter_word.ts";
-import type { RunningServer } from "../kit/server.ts";
+import type { RunningServer } from "../kit/processes/server.ts";
 import { until } from "../kit/wait.ts";
 import { WireConnection } from "../wire/connection.ts";
 import { connectFrame, openAcl, subOps } from "../wire/frames.ts";

@@ -7,7 +7,7 @@
  */
 import { test } from "bun:test";
 import { askFlavor, flavors } from "../interop/target.ts";
-import type { Flavor } from "../kit/server.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { until } from "../kit/wait.ts";
 import { errorName } from "../wire/codes.ts";
 import { type Target, WireConnection } from "../wire/connection.ts";

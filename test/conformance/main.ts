@@ -2,8 +2,8 @@
 /** Runs the conformance suite against a running server, Apache's, or the compiled Zoon. */
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { startProcess } from "../kit/process.ts";
-import { type Flavor, type RunningServer, waitForWorkers } from "../kit/server.ts";
+import { startProcess } from "../kit/processes/process.ts";
+import { type Flavor, type RunningServer, waitForWorkers } from "../kit/processes/server.ts";
 import { environment, startPrepared } from "./settings.ts";
 import { buildHere } from "../../packaging/executable/build.ts";
 import { flavors } from "../interop/target.ts";

@@ -1,5 +1,5 @@
 /** The server under test and its settings, shared by the suite and the script that runs it. */
-import { type Flavor, type RunningServer, type ServerOptions, startServer } from "../kit/server.ts";
+import { type Flavor, type RunningServer, type ServerOptions, startServer } from "../kit/processes/server.ts";
 
 /** Environment variables from test/conformance/main.ts to the suite. */
 export const environment = {

@@ -7,7 +7,7 @@ import { knownDifferences, profileOf } from "./known.ts";
 import type { Seen } from "./player.ts";
 import { Random } from "./random.ts";
 import { slotCount, slotRoot, type Window } from "./steps.ts";
-import { slowTest } from "../kit/quick_run.ts";
+import { slowTest } from "../kit/runner/quick_run.ts";
 
 const profile = profileOf(["apache-3.9", "zoon"]);
 

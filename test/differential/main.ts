@@ -5,7 +5,7 @@
 import { parseArgs } from "node:util";
 import { buildHere } from "../../packaging/executable/build.ts";
 import { startPrepared } from "../conformance/settings.ts";
-import type { Flavor, RunningServer } from "../kit/server.ts";
+import type { Flavor, RunningServer } from "../kit/processes/server.ts";
 import { compare, describe, type Side } from "./compare.ts";
 import { askFlavor, flavors } from "../interop/target.ts";
 import { fourLetterWord } from "../../src/local_ensemble/four_letter_word.ts";

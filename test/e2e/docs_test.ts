@@ -6,9 +6,9 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { afterAll, describe, expect, test } from "bun:test";
-import { runProcessSync, startProcess } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
-import { patientFlags, zoonBinary } from "../kit/zoon.ts";
+import { runProcessSync, startProcess } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
+import { patientFlags, zoonBinary } from "../kit/processes/zoon.ts";
 import { examplesOf, matches, programOf } from "./docs_examples.ts";
 
 const root = resolve(import.meta.dir, "../..");

@@ -1,10 +1,10 @@
 /** Tables of command lines, in which each row fails if one of its flags is ignored. */
 import { expect, test } from "bun:test";
 import { dirname } from "node:path";
-import { type RunningProcess, startProcess } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { type RunningProcess, startProcess } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { toPattern } from "../kit/text_pattern.ts";
-import { zoonBinary } from "../kit/zoon.ts";
+import { zoonBinary } from "../kit/processes/zoon.ts";
 
 /**
  * A script for `sh -e`, its exit code, and its stdout and stderr with ` | ` between the lines. `…` stands for

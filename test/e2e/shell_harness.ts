@@ -2,10 +2,10 @@
 import { afterAll, beforeAll } from "bun:test";
 import { existsSync } from "node:fs";
 import { connect, type ZooKeeper } from "../../mod.ts";
-import { type RunningServer, startServer } from "../kit/server.ts";
-import type { Finished, RunOptions } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { type RunningServer, startServer } from "../kit/processes/server.ts";
+import type { Finished, RunOptions } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 
 const debianJar = "/usr/share/java/zookeeper.jar";
 

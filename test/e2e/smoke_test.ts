@@ -13,11 +13,11 @@ import type { LocalServerView } from "../../cli/lib/local_ensemble/server_view.t
 import { isPortFree } from "../../src/local_ensemble/free_port.ts";
 import { connect } from "../../mod.ts";
 import { startEnsemble } from "../../testing.ts";
-import type { RunningProcess } from "../kit/process.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import type { RunningProcess } from "../kit/processes/process.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { patientFlags, runZoon, startZoon } from "../kit/zoon.ts";
-import { pickCases } from "../kit/quick_run.ts";
+import { patientFlags, runZoon, startZoon } from "../kit/processes/zoon.ts";
+import { pickCases } from "../kit/runner/quick_run.ts";
 
 const bun = process.execPath;
 const files = makeTempPath();

@@ -9,7 +9,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Usage } from "../../src/io/tls/certificate_names.ts";
 import { Tag } from "../../src/tls/der.ts";
-import { Chance } from "../kit/chance.ts";
+import { Chance } from "../kit/memory/chance.ts";
 import {
   alternativeNames,
   buildCertificate,
@@ -27,8 +27,8 @@ import {
   type RawCertificate,
   sequence,
   uri,
-} from "../kit/raw_certificate.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+} from "../kit/tls/raw_certificate.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 
 export interface CertificateCase extends RawCertificate {
   readonly title: string;

@@ -6,7 +6,7 @@ import { type Layout, LoadClient } from "../chaos/load_client.ts";
 import { LogKeeper, type LogPlace } from "../chaos/log_keeper.ts";
 import { type Disturbance, Recording } from "../chaos/recording.ts";
 import { layOut } from "../chaos/round_layout.ts";
-import { Chance } from "../kit/chance.ts";
+import { Chance } from "../kit/memory/chance.ts";
 
 /** Options of an {@linkcode EnsembleLoad}. */
 export interface EnsembleLoadOptions {

@@ -16,7 +16,7 @@ import { fourLetterWord } from "../../src/local_ensemble/four_letter_word.ts";
 import { logPlaceOf } from "../chaos/log_keeper.ts";
 import { loadBallast } from "../chaos/round_layout.ts";
 import { Random } from "../differential/random.ts";
-import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
+import { alike, createEnsemble, type Ensemble } from "../kit/processes/ensemble.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
 import { fuzzRoot } from "./client_cases.ts";

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, createServer } from "node:tls";
-import { onCleanUp } from "../kit/clean_up.ts";
-import type { RawCertificate } from "../kit/raw_certificate.ts";
+import { onCleanUp } from "../kit/runner/clean_up.ts";
+import type { RawCertificate } from "../kit/tls/raw_certificate.ts";
 import { within } from "../kit/wait.ts";
 
 const host = "127.0.0.1";

@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { root } from "../../packaging/repository.ts";
-import { runProcessSync } from "../kit/process.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { runProcessSync } from "../kit/processes/process.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 import { ensurePrometheus } from "./prometheus_install.ts";
 
 /** Values of a server's metrics, as promtool writes series. A name may have labels. */

@@ -1,9 +1,9 @@
 /** What a Zoon follower does if an Apache leader would make it lose txns. */
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
-import { createEnsemble } from "../kit/ensemble.ts";
+import { createEnsemble } from "../kit/processes/ensemble.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 import { caughtUp, expectJoin, expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
 import { target } from "./target.ts";

@@ -5,10 +5,10 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
-import { startServer } from "../kit/server.ts";
+import { startServer } from "../kit/processes/server.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { makeTempDir, makeTempPath } from "../kit/processes/temporary.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 
 const files = makeTempDir();
 

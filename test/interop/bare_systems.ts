@@ -16,8 +16,8 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { unzipSync } from "fflate";
-import { runProcess, runProcessSync } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { runProcess, runProcessSync } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { ensureCached, fetchAptLists, runPip, unpackDebianPackages } from "./install.ts";
 
 const debianRelease = "trixie";

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { archive, writeInstallers } from "../../packaging/release/build.ts";
 import { buildFor, platformNames } from "../../packaging/executable/build.ts";
-import { serveFiles } from "../kit/file_server.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { serveFiles } from "../kit/network/file_server.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { addCppLibrary, makeBareSystem, runOn, type System } from "./bare_systems.ts";
 
 const directory = makeTempDir();

@@ -1,8 +1,8 @@
 /** Builds Apache's C client with OpenSSL from Debian's source package. Debian's binary has no TLS. */
 import { cpSync, existsSync, globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runProcessSync } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { runProcessSync } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { ensureApache } from "./apache_install.ts";
 import { ensureCached, ensureDebianPackages, fetchAptLists, requireProgram, runApt } from "./install.ts";
 

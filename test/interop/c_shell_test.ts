@@ -4,8 +4,8 @@
  */
 import { expect, test } from "bun:test";
 import { ensureCShell } from "./client_programs.ts";
-import { startProcess } from "../kit/process.ts";
-import { type RunningServer, startServer } from "../kit/server.ts";
+import { startProcess } from "../kit/processes/process.ts";
+import { type RunningServer, startServer } from "../kit/processes/server.ts";
 import { target } from "./target.ts";
 
 const cfg = { extendedTypesEnabled: "true" };

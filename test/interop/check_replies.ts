@@ -2,7 +2,7 @@
 import { until, untilMaxMs } from "../kit/wait.ts";
 import { unlessLost } from "../wire/connection.ts";
 import { differences, dumpsOf } from "./ensemble_checks.ts";
-import type { Ensemble } from "../kit/ensemble.ts";
+import type { Ensemble } from "../kit/processes/ensemble.ts";
 import { brokenPromises, type StockLoad } from "./stock_load.ts";
 import type { TreeDump } from "./tree_dump.ts";
 

@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { type RunningProcess, startProcess } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { type RunningProcess, startProcess } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
 

@@ -5,7 +5,7 @@ import { WireSession } from "../wire/session.ts";
 import { ClickHouseServer, EmbeddedClickHouse } from "./clickhouse.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
 import { expectFailure } from "../kit/failure.ts";
-import { alike, createEnsemble, type Ensemble, holdingCfg, type Member } from "../kit/ensemble.ts";
+import { alike, createEnsemble, type Ensemble, holdingCfg, type Member } from "../kit/processes/ensemble.ts";
 import { brokenPromises, StockLoad } from "./stock_load.ts";
 import { target } from "./target.ts";
 import { dumpTree } from "./tree_dump.ts";

@@ -5,8 +5,8 @@
 import { describe, expect, test } from "bun:test";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { runProcess, runProcessSync } from "../kit/process.ts";
-import { locateStore } from "../kit/tls_stores.ts";
+import { runProcess, runProcessSync } from "../kit/processes/process.ts";
+import { locateStore } from "../kit/tls/tls_stores.ts";
 import { type ApacheVersion, ensureApache, quickJvmFlags } from "./apache_install.ts";
 import { ensureCClient } from "./c_client_install.ts";
 import { ensureCached, ensureDebianPackages, requireProgram } from "./install.ts";

@@ -4,9 +4,9 @@ import { findRecipes } from "../../cli/console/find_recipes.ts";
 import type { Preview, ZnodeDetails } from "../../cli/console/messages.ts";
 import { connect } from "../../mod.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
-import { startProcess } from "../kit/process.ts";
-import { startServer } from "../kit/server.ts";
-import { startZoon } from "../kit/zoon.ts";
+import { startProcess } from "../kit/processes/process.ts";
+import { startServer } from "../kit/processes/server.ts";
+import { startZoon } from "../kit/processes/zoon.ts";
 import { javaProgram, pythonProgram } from "./client_programs.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";
 

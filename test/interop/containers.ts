@@ -5,8 +5,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { type Finished, type RunningProcess, runProcess, startProcess } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { type Finished, type RunningProcess, runProcess, startProcess } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 
 const imageSettings = z.object({
   Env: z.array(z.string()),

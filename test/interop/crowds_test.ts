@@ -1,7 +1,7 @@
 /** Zoon serves every client of a crowd that does nothing wrong. The long form shows that Apache does, too. */
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { startProcess } from "../kit/process.ts";
+import { startProcess } from "../kit/processes/process.ts";
 import { crowds } from "./crowds/crowds.ts";
 import { slowCrowds } from "./crowds/slow_crowds.ts";
 import { isLong } from "./long.ts";

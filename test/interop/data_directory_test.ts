@@ -7,12 +7,12 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-import { runProcess } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { runProcess } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { until, untilMaxMs, within } from "../kit/wait.ts";
 import { apacheProgram } from "./client_programs.ts";
 import { fourLetterWord } from "../../src/local_ensemble/four_letter_word.ts";
-import { type Flavor, type RunningServer, startServer } from "../kit/server.ts";
+import { type Flavor, type RunningServer, startServer } from "../kit/processes/server.ts";
 import { type ApacheVersion, apacheVersions } from "./apache_install.ts";
 import { isLong } from "./long.ts";
 import { target } from "./target.ts";

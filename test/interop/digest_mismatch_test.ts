@@ -3,12 +3,12 @@ import { expect, test } from "bun:test";
 import { cpSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { connect, NodeExistsError } from "../../mod.ts";
-import { type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { failure } from "../kit/failure.ts";
-import { startServer } from "../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
+import { startServer } from "../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 import { caughtUp, expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { target } from "./target.ts";
 

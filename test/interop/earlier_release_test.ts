@@ -2,9 +2,9 @@
 import { expect, test } from "bun:test";
 import { buildRelease } from "../../packaging/executable/earlier_release.ts";
 import { link } from "../../src/local_ensemble/links.ts";
-import { alike, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { alike, type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { checkReplies } from "./check_replies.ts";
-import { zoonBinary } from "../kit/zoon.ts";
+import { zoonBinary } from "../kit/processes/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
 /** Zoon 0.11.0. */

@@ -11,7 +11,7 @@ import { unlessLost } from "../wire/connection.ts";
 import { bodies, type ConnectFields } from "../wire/frames.ts";
 import { answersAfterReturn } from "../wire/own_answers.ts";
 import { WireSession } from "../wire/session.ts";
-import type { Ensemble, Member } from "../kit/ensemble.ts";
+import type { Ensemble, Member } from "../kit/processes/ensemble.ts";
 import { dumpTree, type TreeDump } from "./tree_dump.ts";
 import { runWorkload } from "./tree_workload.ts";
 

@@ -3,10 +3,10 @@
  * fault.
  */
 import { expect, test } from "bun:test";
-import { alike, holdingCfg, startLedBy, withEnsemble } from "../kit/ensemble.ts";
-import { depose, type LeaderFault, noticedOn, othersThan } from "../kit/leader_faults.ts";
-import { startProcess } from "../kit/process.ts";
-import type { Flavor } from "../kit/server.ts";
+import { alike, holdingCfg, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
+import { depose, type LeaderFault, noticedOn, othersThan } from "../kit/processes/leader_faults.ts";
+import { startProcess } from "../kit/processes/process.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
 import { goProgram, javaProgram } from "./client_programs.ts";

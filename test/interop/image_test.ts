@@ -15,9 +15,9 @@ import { join } from "node:path";
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import manifest from "../../package.json";
 import { root } from "../../packaging/repository.ts";
-import { type RunningProcess, runProcess } from "../kit/process.ts";
-import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
-import { zoonBinary } from "../kit/zoon.ts";
+import { type RunningProcess, runProcess } from "../kit/processes/process.ts";
+import { makeTempDir, makeTempPath } from "../kit/processes/temporary.ts";
+import { zoonBinary } from "../kit/processes/zoon.ts";
 import { Container, type ContainerOptions, type Image, loadImage, startNetwork } from "./containers.ts";
 
 const bitnamiConf = "/opt/bitnami/zookeeper/conf";

@@ -2,8 +2,8 @@
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { runShell } from "../e2e/shell_harness.ts";
-import { startServer } from "../kit/server.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { startServer } from "../kit/processes/server.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 
 const count = 20_000;
 const auth = `${"u".repeat(200)}:secret`;

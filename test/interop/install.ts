@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { root } from "../../packaging/repository.ts";
-import { type Finished, type RunOptions, runProcessSync } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { type Finished, type RunOptions, runProcessSync } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 
 /** Neither apt's lists nor Maven's local repository can have two writers, so installers take turns. */
 const lockCommand = Bun.which("flock") === null

@@ -4,7 +4,7 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { type RunningProcess, runProcess, startProcess } from "../kit/process.ts";
+import { type RunningProcess, runProcess, startProcess } from "../kit/processes/process.ts";
 import { ensureCached, unpackDebianPackages } from "./install.ts";
 
 const realm = "ZOON.TEST";

@@ -7,12 +7,12 @@ import { beginKeyTabLogin } from "../../cli/lib/connect/keytab_login.ts";
 import { createKerberosAcceptor } from "../../src/io/kerberos/gssapi.ts";
 import { anyServer, getTicket } from "../../src/io/kerberos/kerberos_tickets.ts";
 import { setLibcVariable } from "../../src/io/process/libc.ts";
-import { alike, withEnsemble } from "../kit/ensemble.ts";
-import { startProxy } from "../kit/proxy.ts";
-import { startServer } from "../kit/server.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { alike, withEnsemble } from "../kit/processes/ensemble.ts";
+import { startProxy } from "../kit/network/proxy.ts";
+import { startServer } from "../kit/processes/server.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon, startZoon } from "../kit/zoon.ts";
+import { runZoon, startZoon } from "../kit/processes/zoon.ts";
 import { writeSome } from "./ensemble_checks.ts";
 import { type Kdc, makeQuorumCfg, startKdc } from "./kerberos_kdc.ts";
 

@@ -2,10 +2,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { alike, type Ensemble, withEnsemble } from "../kit/ensemble.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { alike, type Ensemble, withEnsemble } from "../kit/processes/ensemble.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 import { writeSome } from "./ensemble_checks.ts";
 import { type Kdc, makeQuorumCfg, startKdc } from "./kerberos_kdc.ts";
 

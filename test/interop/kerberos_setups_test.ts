@@ -7,12 +7,17 @@ import { createCachedInitiator, fillCache } from "../../src/io/kerberos/gssapi.t
 import { setLibcVariable } from "../../src/io/process/libc.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import { GssapiClient } from "../../src/protocol/sasl/gssapi.ts";
-import { alike, type Ensemble, withEnsemble } from "../kit/ensemble.ts";
-import { startProcess } from "../kit/process.ts";
-import { startProxy } from "../kit/proxy.ts";
-import { formatZooCfg, type RunningServer, type ServerOptions, startServer } from "../kit/server.ts";
-import { makeTempDir } from "../kit/temporary.ts";
-import { runZoon, zoonBinary } from "../kit/zoon.ts";
+import { alike, type Ensemble, withEnsemble } from "../kit/processes/ensemble.ts";
+import { startProcess } from "../kit/processes/process.ts";
+import { startProxy } from "../kit/network/proxy.ts";
+import {
+  formatZooCfg,
+  type RunningServer,
+  type ServerOptions,
+  startServer,
+} from "../kit/processes/server.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
+import { runZoon, zoonBinary } from "../kit/processes/zoon.ts";
 import { type Kdc, makeQuorumCfg, startKdc } from "./kerberos_kdc.ts";
 
 const directory = makeTempDir();

@@ -8,7 +8,7 @@ import { createFlags } from "../wire/codes.ts";
 import { subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
 import { canResume, catchUp, caughtUp, openOwner, withShortSessions } from "./ensemble_checks.ts";
-import type { Ensemble, Member } from "../kit/ensemble.ts";
+import type { Ensemble, Member } from "../kit/processes/ensemble.ts";
 
 /** Lines of zoo.cfg. */
 export const localSessionsCfg: Record<string, string> = {

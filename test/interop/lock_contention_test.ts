@@ -8,7 +8,7 @@ import { ReadWriteLock } from "../../src/recipes/read_write_lock.ts";
 import { Semaphore } from "../../src/recipes/semaphore.ts";
 import type { Lockable } from "../../src/recipes/lock.ts";
 import type { ZooKeeper } from "../../src/client/zookeeper.ts";
-import { startProcess } from "../kit/process.ts";
+import { startProcess } from "../kit/processes/process.ts";
 import { untilMaxMs } from "../kit/wait.ts";
 import { javaProgram, pythonProgram } from "./client_programs.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";

@@ -4,9 +4,9 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type RunningServer, startServer } from "../kit/server.ts";
+import { type RunningServer, startServer } from "../kit/processes/server.ts";
 import { type Kdc, startKdc } from "./kerberos_kdc.ts";
-import { locateStore } from "../kit/tls_stores.ts";
+import { locateStore } from "../kit/tls/tls_stores.ts";
 
 /** Subject of the certificate in `client.pem` and `client.p12`. */
 export const subject = "CN=cli,O=Zoon";

@@ -6,10 +6,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { AuthFailedError, type ClientOptions, connect, Perms } from "../../mod.ts";
-import { type Finished, runProcess } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { type Finished, runProcess } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 import { ensureApache } from "./apache_install.ts";
 import { goProgram, javaProgram, pythonProgram } from "./client_programs.ts";
 import {
@@ -20,7 +20,7 @@ import {
   type Way,
   writeLoginFiles,
 } from "./login_servers.ts";
-import { locateStore } from "../kit/tls_stores.ts";
+import { locateStore } from "../kit/tls/tls_stores.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";
 import { expectFailure, failure } from "../kit/failure.ts";
 

@@ -5,8 +5,8 @@
  */
 import { readdirSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { builtVariable } from "../kit/run_variables.ts";
-import type { Flavor } from "../kit/server.ts";
+import { builtVariable } from "../kit/runner/run_variables.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import {
   buildSuite,
   makeScriptSuite,
@@ -14,7 +14,7 @@ import {
   serverFlags,
   type Suite,
   type TestSuite,
-} from "../kit/suites.ts";
+} from "../kit/runner/suites.ts";
 import { longVariable } from "./long.ts";
 import { flavors, targetVariable } from "./target.ts";
 

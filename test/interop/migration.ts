@@ -2,12 +2,12 @@
  * Rolling migration: the servers of an ensemble are replaced by another implementation one at a time,
  * followers first and the leader last, while a stock client keeps writing.
  */
-import type { Flavor } from "../kit/server.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { lastSync, type SyncKind } from "./ensemble_checks.ts";
 import { checkReplies } from "./check_replies.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
 import type { Mode } from "../../src/local_ensemble/local_server.ts";
-import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
+import { alike, createEnsemble, type Ensemble, type Member } from "../kit/processes/ensemble.ts";
 import { quorumSaslCfg, quorumTlsCfg, securedEnsemble } from "./secured_ensemble.ts";
 import { figuresOf, type LoadFigures, type StockClient, StockLoad } from "./stock_load.ts";
 

@@ -1,6 +1,6 @@
 /** Rolling migration under a load from a stock client: no acknowledged write and no session is lost. */
 import { expect, test } from "bun:test";
-import type { Flavor } from "../kit/server.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { migrate, type MigrationPlan } from "./migration.ts";
 import { stockClients } from "./stock_load.ts";
 import { target } from "./target.ts";

@@ -7,14 +7,14 @@ import { cpSync, writeFileSync } from "node:fs";
 import { fourLetterWord } from "../../src/local_ensemble/four_letter_word.ts";
 import { openClient, type ZooKeeper } from "../../mod.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { type Flavor, formatZooCfg, startServer } from "../kit/server.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { type Flavor, formatZooCfg, startServer } from "../kit/processes/server.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 import { until, untilMaxMs } from "../kit/wait.ts";
-import { runZoon, startZoon } from "../kit/zoon.ts";
+import { runZoon, startZoon } from "../kit/processes/zoon.ts";
 import type { Target } from "../wire/connection.ts";
 import { writeSome } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
-import { alike, withEnsemble } from "../kit/ensemble.ts";
+import { alike, withEnsemble } from "../kit/processes/ensemble.ts";
 import { securedEnsemble } from "./secured_ensemble.ts";
 import { dumpTree, superCfg } from "./tree_dump.ts";
 

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { connect, ConnectionLossError, NodeExistsError, type ZooKeeper } from "../../mod.ts";
 import { Mutex } from "../../recipes.ts";
 import { epochOf, makeZxid, zxidToHex } from "../../src/protocol/zxid.ts";
-import { type Ensemble, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { type Ensemble, type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { failure } from "../kit/failure.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 import { caughtUp } from "./ensemble_checks.ts";
 import { target } from "./target.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import type { ChaosReport } from "../chaos/chaos_run.ts";
-import { startProcess } from "../kit/process.ts";
+import { startProcess } from "../kit/processes/process.ts";
 
 for (const apacheServers of ["1", "2"]) {
   test(`all trees are equal after faults, with ${apacheServers} of three servers Apache's`, async () => {

@@ -2,13 +2,13 @@
  * Runs the conformance suite against a follower of a mixed ensemble, whose leader is the other
  * implementation. Long form only.
  */
-import { runProcess } from "../kit/process.ts";
-import type { Flavor } from "../kit/server.ts";
+import { runProcess } from "../kit/processes/process.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { environment, suiteCfg, suiteJvmProps } from "../conformance/settings.ts";
 import { isLong } from "./long.ts";
-import { type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { target } from "./target.ts";
 import { WireSession } from "../wire/session.ts";
 

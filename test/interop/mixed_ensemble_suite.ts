@@ -7,8 +7,8 @@
  */
 import { expect, test } from "bun:test";
 import { cpSync } from "node:fs";
-import { type Flavor, startServer } from "../kit/server.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { type Flavor, startServer } from "../kit/processes/server.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import {
   caughtUp,
   expectExpiry,
@@ -28,7 +28,7 @@ import {
   expectLocalSessionsOwnNothing,
   localSessionsCfg,
 } from "./local_session_checks.ts";
-import { type Ensemble, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { type Ensemble, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { brokenPromises, figuresOf, StockLoad } from "./stock_load.ts";
 import { target } from "./target.ts";
 import { dumpTree, superCfg, type TreeDump } from "./tree_dump.ts";

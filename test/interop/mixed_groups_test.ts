@@ -3,11 +3,11 @@
  * test.
  */
 import { expect, test } from "bun:test";
-import type { Flavor } from "../kit/server.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 import { expectSameTrees, expectSessionMoves, writeSome } from "./ensemble_checks.ts";
-import { withEnsemble } from "../kit/ensemble.ts";
+import { withEnsemble } from "../kit/processes/ensemble.ts";
 import { target } from "./target.ts";
 
 const flavors: Flavor[] = [target, "apache-3.9", "apache-3.8", target, "apache-3.9", target];

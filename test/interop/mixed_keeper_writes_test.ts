@@ -7,7 +7,7 @@ import { keeperOpcode, opcode } from "../wire/codes.ts";
 import { bodies, openAcl } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
 import { expectSameTrees } from "./ensemble_checks.ts";
-import { type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { target } from "./target.ts";
 
 const { checkNotExists, createIfNotExists, removeRecursive, tryRemove } = keeperOpcode;

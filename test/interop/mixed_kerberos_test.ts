@@ -2,10 +2,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { makeTempDir } from "../kit/temporary.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { makeQuorumCfg, startKdc } from "./kerberos_kdc.ts";
-import { withEnsemble } from "../kit/ensemble.ts";
+import { withEnsemble } from "../kit/processes/ensemble.ts";
 import { target } from "./target.ts";
 
 test("each server logs in to the others, and a principal that is no server is refused", async () => {

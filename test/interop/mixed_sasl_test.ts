@@ -5,10 +5,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import type { Flavor } from "../kit/server.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import type { Flavor } from "../kit/processes/server.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
-import { startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { target } from "./target.ts";
 
 const directory = makeTempDir();

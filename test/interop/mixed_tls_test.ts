@@ -8,23 +8,23 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { formatHostAndPort } from "../../src/base/host.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { hasIpv6 } from "../kit/ipv6.ts";
+import { hasIpv6 } from "../kit/network/ipv6.ts";
 import {
   alternativeNames,
   buildCertificate,
   commonName,
   dnsName,
   ipAddress,
-} from "../kit/raw_certificate.ts";
-import { startServer } from "../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../kit/temporary.ts";
-import { writeKeyStore } from "../kit/tls_crowd.ts";
-import { runZoon } from "../kit/zoon.ts";
+} from "../kit/tls/raw_certificate.ts";
+import { startServer } from "../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../kit/processes/temporary.ts";
+import { writeKeyStore } from "../kit/tls/tls_crowd.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
-import { withEnsemble } from "../kit/ensemble.ts";
+import { withEnsemble } from "../kit/processes/ensemble.ts";
 import { ensureDebianPackages } from "./install.ts";
 import { target } from "./target.ts";
-import { locateStore } from "../kit/tls_stores.ts";
+import { locateStore } from "../kit/tls/tls_stores.ts";
 
 test("servers with TLS, without, and with both understand each other", async () => {
   const cfg = {

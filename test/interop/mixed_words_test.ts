@@ -5,11 +5,11 @@
 import { expect, test } from "bun:test";
 import { limitNames } from "../../src/admin/limit_table.ts";
 import { readOwnMetrics } from "../../src/admin/own_metrics.ts";
-import type { Flavor } from "../kit/server.ts";
-import { statusWithAllMetrics } from "../kit/status.ts";
+import type { Flavor } from "../kit/processes/server.ts";
+import { statusWithAllMetrics } from "../kit/serving/status.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
-import { isLooking, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
+import { isLooking, type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { until } from "../kit/wait.ts";
 import { target } from "./target.ts";
 import { caughtUp } from "./ensemble_checks.ts";

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { readLogins } from "../../cli/lib/subtrees/logins.ts";
 import { kindOf } from "../../cli/lib/subtrees/znode_kind.ts";
 import { connect } from "../../mod.ts";
-import { imitateOldKeeper } from "../kit/keeper_imitation.ts";
-import { startServer } from "../kit/server.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { imitateOldKeeper } from "../kit/network/keeper_imitation.ts";
+import { startServer } from "../kit/processes/server.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon, startZoon } from "../kit/zoon.ts";
+import { runZoon, startZoon } from "../kit/processes/zoon.ts";
 
 const cwd = makeTempDir();
 const addresses = { apache: "", keeper: "" };

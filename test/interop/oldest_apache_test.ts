@@ -1,8 +1,8 @@
 /** What the commands for a migration say to a young ensemble of Apache 3.4, and where their advice leads. */
 import { expect, test } from "bun:test";
-import { alike, withEnsemble } from "../kit/ensemble.ts";
-import { makeTempPath } from "../kit/temporary.ts";
-import { runZoon } from "../kit/zoon.ts";
+import { alike, withEnsemble } from "../kit/processes/ensemble.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
+import { runZoon } from "../kit/processes/zoon.ts";
 import { WireSession } from "../wire/session.ts";
 import { expectSameTrees } from "./ensemble_checks.ts";
 

@@ -4,8 +4,8 @@
  */
 import { expect, test } from "bun:test";
 import { linkBothWays } from "../../src/local_ensemble/links.ts";
-import { alike, type Ensemble, type Member, startLedBy, withEnsemble } from "../kit/ensemble.ts";
-import { startProcess } from "../kit/process.ts";
+import { alike, type Ensemble, type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
+import { startProcess } from "../kit/processes/process.ts";
 import { within } from "../kit/wait.ts";
 import { javaProgram, pythonProgram } from "./client_programs.ts";
 import { ensureCurator59 } from "./recipe_clients.ts";

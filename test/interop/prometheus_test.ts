@@ -2,9 +2,9 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { startProcess } from "../kit/process.ts";
-import { startServer } from "../kit/server.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { startProcess } from "../kit/processes/process.ts";
+import { startServer } from "../kit/processes/server.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
 import { WireSession } from "../wire/session.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";

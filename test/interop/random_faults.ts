@@ -7,9 +7,9 @@ import { nodeDisk } from "../../src/io/disk/node_disk.ts";
 import { CorruptLogError } from "../../src/storage/errors.ts";
 import { listByZxid } from "../../src/storage/file_names.ts";
 import { LogReader } from "../../src/storage/log/log_reader.ts";
-import type { Flavor } from "../kit/server.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { checkReplies } from "./check_replies.ts";
-import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
+import { createEnsemble, type Ensemble, type Member } from "../kit/processes/ensemble.ts";
 import { figuresOf, type LoadFigures, StockLoad } from "./stock_load.ts";
 
 /** Options of a run. */

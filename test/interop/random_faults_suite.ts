@@ -1,6 +1,6 @@
 /** Ensembles with random faults and changes of implementation under load. */
 import { expect, test } from "bun:test";
-import type { Flavor } from "../kit/server.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { runRandomFaults } from "./random_faults.ts";
 
 export function testRandomFaults(flavors: Flavor[], seeds: readonly number[], steps: number): void {

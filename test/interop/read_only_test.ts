@@ -3,8 +3,8 @@
  * can read, cannot write, and can write once there is a quorum again.
  */
 import { afterAll, beforeAll, test } from "bun:test";
-import { LoneSurvivor } from "../kit/lone_survivor.ts";
-import { startProcess } from "../kit/process.ts";
+import { LoneSurvivor } from "../kit/processes/lone_survivor.ts";
+import { startProcess } from "../kit/processes/process.ts";
 import { WireSession } from "../wire/session.ts";
 import { apacheProgram, ensureKazoo } from "./client_programs.ts";
 

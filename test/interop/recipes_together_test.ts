@@ -5,7 +5,7 @@
 import { expect, test } from "bun:test";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { Barrier, Counter, DoubleBarrier, Election, Group, Queue, Services } from "../../recipes.ts";
-import { startProcess } from "../kit/process.ts";
+import { startProcess } from "../kit/processes/process.ts";
 import { untilMaxMs } from "../kit/wait.ts";
 import { javaProgram, pythonProgram } from "./client_programs.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";

@@ -6,8 +6,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect, ConnectionLossError, type NodeData, type ZooKeeper } from "../../mod.ts";
 import { freePorts } from "../../src/local_ensemble/local_ensemble.ts";
-import { type Ensemble, type Member, planOf } from "../kit/ensemble.ts";
-import type { Flavor } from "../kit/server.ts";
+import { type Ensemble, type Member, planOf } from "../kit/processes/ensemble.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { until } from "../kit/wait.ts";
 
 type Role = "participant" | "observer";

@@ -12,8 +12,8 @@ import {
 } from "../../mod.ts";
 import { freePorts } from "../../src/local_ensemble/local_ensemble.ts";
 import { failure } from "../kit/failure.ts";
-import { type Ensemble, type Member, withEnsemble } from "../kit/ensemble.ts";
-import type { Flavor } from "../kit/server.ts";
+import { type Ensemble, type Member, withEnsemble } from "../kit/processes/ensemble.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { until } from "../kit/wait.ts";
 import {
   configAt,

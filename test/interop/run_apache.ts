@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** Runs a real Apache ZooKeeper in the foreground, for manual tests. */
 import { parseArgs } from "node:util";
-import { startServer } from "../kit/server.ts";
+import { startServer } from "../kit/processes/server.ts";
 import { allApacheVersions, type ApacheVersion, ensureApache } from "./apache_install.ts";
 
 const help = `Usage: bun test/interop/run_apache.ts [--version V] [--port N] [--data-dir DIR] [key=value ...]

@@ -5,8 +5,8 @@
  */
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { binaryVariable } from "../kit/ensemble.ts";
-import type { Flavor } from "../kit/server.ts";
+import { binaryVariable } from "../kit/processes/ensemble.ts";
+import type { Flavor } from "../kit/processes/server.ts";
 import { apacheVersions } from "./apache_install.ts";
 import { migrate, type MigrationReport } from "./migration.ts";
 import { stockClients } from "./stock_load.ts";

@@ -3,9 +3,9 @@
  * other with a password.
  */
 import { writeFileSync } from "node:fs";
-import { makeTempPath } from "../kit/temporary.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 import { clientCertificate } from "./login_servers.ts";
-import { locateStore } from "../kit/tls_stores.ts";
+import { locateStore } from "../kit/tls/tls_stores.ts";
 
 const digest = "org.apache.zookeeper.server.auth.DigestLoginModule required";
 

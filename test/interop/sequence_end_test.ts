@@ -3,9 +3,9 @@ import { expect, test } from "bun:test";
 import { connect, SystemError } from "../../mod.ts";
 import { Mutex } from "../../recipes.ts";
 import { expectFailure } from "../kit/failure.ts";
-import { writeAgedData } from "../kit/aged_data.ts";
-import { startServer } from "../kit/server.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { writeAgedData } from "../kit/storage/aged_data.ts";
+import { startServer } from "../kit/processes/server.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 
 test("a lock on an Apache server whose counter ends has one holder, and Zoon opens the data", async () => {
   const dataDir = writeAgedData(makeTempPath(), { counter: 0x7ffffffe });

@@ -4,11 +4,11 @@ import { cpSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fourLetterWord } from "../../src/local_ensemble/four_letter_word.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { startProcess } from "../kit/process.ts";
-import { buildApacheCommand, startServer } from "../kit/server.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { startProcess } from "../kit/processes/process.ts";
+import { buildApacheCommand, startServer } from "../kit/processes/server.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { until } from "../kit/wait.ts";
-import { runZoon, startZoon } from "../kit/zoon.ts";
+import { runZoon, startZoon } from "../kit/processes/zoon.ts";
 import { WireSession } from "../wire/session.ts";
 
 const listFiles = (directory: string) => readdirSync(directory, { recursive: true }).sort();

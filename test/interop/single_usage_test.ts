@@ -7,9 +7,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { startLedBy, withEnsemble } from "../kit/ensemble.ts";
-import { runProcessSync } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
+import { runProcessSync } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { target } from "./target.ts";
 

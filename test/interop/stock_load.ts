@@ -4,8 +4,8 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { type ApacheVersion, apacheVersions, ensureApache } from "./apache_install.ts";
-import { type RunningProcess, startProcess } from "../kit/process.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { type RunningProcess, startProcess } from "../kit/processes/process.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 import { javaProgram, pythonProgram } from "./client_programs.ts";
 import type { TreeDump } from "./tree_dump.ts";
 

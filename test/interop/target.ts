@@ -4,8 +4,8 @@
  */
 import { fourLetterWord } from "../../src/local_ensemble/four_letter_word.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { type Flavor, type RunningServer, startServer } from "../kit/server.ts";
-import { locateStore } from "../kit/tls_stores.ts";
+import { type Flavor, type RunningServer, startServer } from "../kit/processes/server.ts";
+import { locateStore } from "../kit/tls/tls_stores.ts";
 import { apacheVersions } from "./apache_install.ts";
 
 /** Names of all flavours. */

@@ -6,9 +6,9 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "bun:test";
 import { root } from "../../packaging/repository.ts";
-import { runProcessSync } from "../kit/process.ts";
-import { reserve } from "../kit/reserve.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { runProcessSync } from "../kit/processes/process.ts";
+import { reserve } from "../kit/runner/reserve.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { isLong } from "./long.ts";
 
 reserve("lib/");

@@ -8,12 +8,12 @@ import { symlinkSync } from "node:fs";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { listSubtree } from "../../cli/lib/subtrees/subtree.ts";
 import { freePort } from "../../src/local_ensemble/free_port.ts";
-import { Chance } from "../kit/chance.ts";
-import { runProcess } from "../kit/process.ts";
-import { makeTempPath } from "../kit/temporary.ts";
+import { Chance } from "../kit/memory/chance.ts";
+import { runProcess } from "../kit/processes/process.ts";
+import { makeTempPath } from "../kit/processes/temporary.ts";
 import { apacheProgram } from "./client_programs.ts";
-import { type RunningServer, startServer } from "../kit/server.ts";
-import { zoonBinary } from "../kit/zoon.ts";
+import { type RunningServer, startServer } from "../kit/processes/server.ts";
+import { zoonBinary } from "../kit/processes/zoon.ts";
 import { target } from "./target.ts";
 import { generatedLine } from "./zkcli_scripts.ts";
 

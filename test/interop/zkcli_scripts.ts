@@ -2,7 +2,7 @@
  * Generates scripts for Apache's shell: its commands on a few znodes, with the quotes, flags and mistakes
  * that real scripts have.
  */
-import type { Chance } from "../kit/chance.ts";
+import type { Chance } from "../kit/memory/chance.ts";
 
 const paths = ["/a", "/a", "/a/b", "/a/b", "/a/c", "/a/b/d", "/e", "/e/f", '"/two words"', "/ü"];
 const wrongPaths = ["a", "/a/", "/a//b", "/a/../e", '""'];

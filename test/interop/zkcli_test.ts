@@ -3,9 +3,9 @@
  * same, zxids included, once times and session ids are taken out.
  */
 import { expect, test } from "bun:test";
-import { type Finished, runProcess, startProcess } from "../kit/process.ts";
+import { type Finished, runProcess, startProcess } from "../kit/processes/process.ts";
 import { apacheProgram, programMaxMs } from "./client_programs.ts";
-import { type RunningServer, startServer } from "../kit/server.ts";
+import { type RunningServer, startServer } from "../kit/processes/server.ts";
 import { type ApacheVersion, apacheVersions } from "./apache_install.ts";
 import { isLong } from "./long.ts";
 import { target } from "./target.ts";

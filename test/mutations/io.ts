@@ -2,7 +2,7 @@ import type { Mutation } from "./mutation.ts";
 
 const disk = "src/io/disk/node_disk.ts";
 const thread = "src/io/disk/txn_log_thread.ts";
-const callsTest = "test/unit/io/disk_calls_test.ts";
+const callsTest = "test/unit/io/disk/disk_calls_test.ts";
 
 /** The machine's sockets and disk, which the simulator replaces. */
 export const io: readonly Mutation[] = [
@@ -11,7 +11,7 @@ export const io: readonly Mutation[] = [
     file: "src/io/network/bun_socket.ts",
     from: "Math.max(takenOfShared - shared.view.length, 0)",
     to: "Math.max(taken - shared.view.length, 0)",
-    noticedBy: ["test/unit/io/bun_socket_test.ts#keeps the stream whole"],
+    noticedBy: ["test/unit/io/network/bun_socket_test.ts#keeps the stream whole"],
   },
   {
     bug:
@@ -19,7 +19,7 @@ export const io: readonly Mutation[] = [
     file: "src/io/network/bun_socket.ts",
     from: "this.#wasDeliveredAtFin = isAllAcknowledged(this.#raw);",
     to: "this.#wasDeliveredAtFin = true;",
-    noticedBy: ["test/unit/io/bun_socket_test.ts#resets only if bytes are undelivered"],
+    noticedBy: ["test/unit/io/network/bun_socket_test.ts#resets only if bytes are undelivered"],
   },
   {
     bug: "the fsync of a directory does nothing",
@@ -33,21 +33,21 @@ export const io: readonly Mutation[] = [
     file: thread,
     from: "    order[2] = length;\n",
     to: "",
-    noticedBy: ["test/unit/io/txn_log_thread_test.ts"],
+    noticedBy: ["test/unit/io/disk/txn_log_thread_test.ts"],
   },
   {
     bug: "the log's thread writes the rest of a short write at the first position",
     file: thread,
     from: "position + written)",
     to: "position)",
-    noticedBy: ["test/unit/io/node_disk_test.ts"],
+    noticedBy: ["test/unit/io/disk/node_disk_test.ts"],
   },
   {
     bug: "the pool repeats the beginning of a chunk after a short write",
     file: disk,
     from: "chunks[whole].subarray(rest)",
     to: "chunks[whole]",
-    noticedBy: ["test/unit/io/node_disk_test.ts"],
+    noticedBy: ["test/unit/io/disk/node_disk_test.ts"],
   },
   {
     bug: "a failed fsync of the log's thread counts as a failed write",
@@ -61,6 +61,6 @@ export const io: readonly Mutation[] = [
     file: thread,
     from: "    } catch {\n      return;\n",
     to: "    } catch (error) {\n      throw error;\n",
-    noticedBy: ["test/unit/io/txn_log_thread_test.ts#cannot start"],
+    noticedBy: ["test/unit/io/disk/txn_log_thread_test.ts#cannot start"],
   },
 ];

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { root } from "../../packaging/repository.ts";
-import { Chance } from "../kit/chance.ts";
+import { Chance } from "../kit/memory/chance.ts";
 import { scenarios } from "../simulation/scenarios/all_scenarios.ts";
 import { mutations } from "./all_mutations.ts";
 import { kinds } from "./code_changes.ts";

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { loadCommands } from "../../cli/command_table.ts";
-import { runProcessSync } from "../kit/process.ts";
+import { runProcessSync } from "../kit/processes/process.ts";
 import { type CodeChange, findChanges } from "./code_changes.ts";
 import { findFlagReads } from "./flag_reads.ts";
 import { testsByPath } from "./tests_by_path.ts";
@@ -57,9 +57,9 @@ function findDefaults(commands: readonly CommandUnknownOpts[], file: string): Re
   return Object.fromEntries(collect(commands).map((flag) => [flag.attributeName(), flag.defaultValue]));
 }
 
-/** @returns The unit test with the name of the file, if there is one. `test/unit/io/` has no subfolders. */
+/** @returns The unit test with the name of the file, if there is one. */
 function findOwnTest(root: string, file: string): string[] {
-  const name = file.replace(/^src\/io\/.*\//, "io/").replace(/^src\//, "").replace(/\.ts$/, "_test.ts");
+  const name = file.replace(/^src\//, "").replace(/\.ts$/, "_test.ts");
   return [`test/unit/${name}`].filter((test) => existsSync(join(root, test)));
 }
 

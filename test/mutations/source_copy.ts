@@ -2,9 +2,9 @@ import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { root } from "../../packaging/repository.ts";
-import { startProcess } from "../kit/process.ts";
-import { builtVariable } from "../kit/run_variables.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { startProcess } from "../kit/processes/process.ts";
+import { builtVariable } from "../kit/runner/run_variables.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import type { SeedOptions, SeedReport } from "../simulation/seed_run.ts";
 import { mutated, type Mutation } from "./mutation.ts";
 

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { root } from "../../packaging/repository.ts";
-import { unshare } from "../kit/namespaces.ts";
+import { unshare } from "../kit/processes/namespaces.ts";
 import { addSwitches, type Mutant } from "./mechanical.ts";
 import { type RunSettings, SourceCopy, testMsMax } from "./source_copy.ts";
 import { mutantVariable, traceVariable } from "./switch.ts";

@@ -14,7 +14,14 @@ const ofLogins = [
   ...unit("auth", "protocol/sasl"),
   ...unitFiles("serving/client_login", "serving/client_hub"),
 ];
-const ofTls = ioTests("trust_anchors", "tls_clients", "tls_gate", "tls_upgrade", "peer_tls", "unusual_peers");
+const ofTls = ioTests(
+  "tls/trust_anchors",
+  "tls/tls_clients",
+  "tls/tls_gate",
+  "tls/tls_upgrade",
+  "tls/peer_tls",
+  "tls/unusual_peers",
+);
 const flagTables = e2e("cli/client_flags", "cli/data/data_flags", "server/server_flags");
 const ofShell = e2e(
   "cli/shell/shell_subtree",
@@ -68,28 +75,37 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/session/": ["test/unit/session/", ...ofClients],
   "src/watch/": ["test/unit/watch/", ...ofClients],
   // The simulator replaces src/io, so it notices nothing there.
-  "src/io/disk/txn_log_thread": ioTests("node_disk"),
-  "src/io/disk/node_disk": ioTests("disk_calls", "node_disk", "garbage"),
+  "src/io/disk/txn_log_thread": ioTests("disk/node_disk"),
+  "src/io/disk/node_disk": ioTests("disk/disk_calls", "disk/node_disk", "process/garbage"),
   "src/io/disk/drive_flush": [],
-  "src/io/network/send_queue": ioTests("bun_network"),
-  "src/io/network/bun_socket": ioTests("bun_network"),
-  "src/io/network/bun_network": ioTests("bun_network_failures", "bun_network", "peer_tls"),
-  "src/io/network/peer_network": ioTests("peer_tls"),
-  "src/io/network/node_network": ioTests("node_dial", "node_network", "node_network_tls", "trust_anchors"),
-  "src/io/stderr_log": ioTests("thread_pool"),
+  "src/io/network/send_queue": ioTests("network/bun_network"),
+  "src/io/network/bun_socket": ioTests("network/bun_network"),
+  "src/io/network/bun_network": ioTests(
+    "network/bun_network_failures",
+    "network/bun_network",
+    "tls/peer_tls",
+  ),
+  "src/io/network/peer_network": ioTests("tls/peer_tls"),
+  "src/io/network/node_network": ioTests(
+    "network/node_dial",
+    "network/node_network",
+    "tls/node_network_tls",
+    "tls/trust_anchors",
+  ),
+  "src/io/stderr_log": ioTests("process/thread_pool"),
   "src/io/process/system_lock": [],
   "src/io/faults/cuttable_network": [],
-  "src/io/network/private_socket": ioTests("private_socket"),
+  "src/io/network/private_socket": ioTests("network/private_socket"),
   "src/io/tls/": ofTls,
   "src/io/network/http": [
-    ...ioTests("http_listener", "http_ports"),
+    ...ioTests("network/http_listener", "network/http_ports"),
     "test/e2e/admin/http_test.ts",
     "test/e2e/admin/https_test.ts",
   ],
   "src/io/workers/": ["test/e2e/server/workers_test.ts"],
   // Only test/interop/kerberos_*_test.ts reach it, and they download their KDC: try its mutants by hand.
   "src/io/kerberos/gssapi": [],
-  "src/io/kerberos/": ioTests("kerberos", "kerberos_schedule"),
+  "src/io/kerberos/": ioTests("kerberos/kerberos", "kerberos/kerberos_schedule"),
   "src/io/": ["test/unit/io/", "test/e2e/server/start_and_stop_test.ts"],
   "src/pipeline/plain_multi": unitFiles("replication/translated_writes"),
   "src/pipeline/": [...ofRequests, "test/conformance/", "standalone"],

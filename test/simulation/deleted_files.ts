@@ -2,7 +2,7 @@ import type { LogFields } from "../../src/base/log.ts";
 import type { TraceEvent } from "../../src/base/trace.ts";
 import { listByZxid } from "../../src/storage/file_names.ts";
 import { missingFileText, repairedText } from "../../src/storage/needed_files.ts";
-import type { Chance } from "../kit/chance.ts";
+import type { Chance } from "../kit/memory/chance.ts";
 import type { SimServer } from "./machine/sim_server.ts";
 import { imageOf, readImage } from "./operator/machines.ts";
 import type { SimEnsemble } from "./sim_ensemble.ts";

@@ -9,7 +9,7 @@ import {
   logEntryEnd,
   logHeaderBytes,
 } from "../../src/storage/log/txn_log_format.ts";
-import type { Chance } from "../kit/chance.ts";
+import type { Chance } from "../kit/memory/chance.ts";
 import type { SimServer } from "./machine/sim_server.ts";
 import type { SimEnsemble } from "./sim_ensemble.ts";
 

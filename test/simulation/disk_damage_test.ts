@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { TraceEvent } from "../../src/base/trace.ts";
-import { Chance } from "../kit/chance.ts";
+import { Chance } from "../kit/memory/chance.ts";
 import { DiskDamage } from "./disk_damage.ts";
 import { Stage } from "./scenarios/stage.ts";
 

@@ -8,7 +8,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import { runProcessSync, startProcess } from "../kit/process.ts";
+import { runProcessSync, startProcess } from "../kit/processes/process.ts";
 import type { ParameterChanges } from "./parameters.ts";
 import { searchedFiles } from "./rest/leftovers.ts";
 import { revealFields } from "./rest/private_fields.ts";

@@ -1,6 +1,6 @@
 import { defaults } from "../../src/config/ensemble_config.ts";
 import type { Mix } from "./clients/workload.ts";
-import { Chance } from "../kit/chance.ts";
+import { Chance } from "../kit/memory/chance.ts";
 
 /** Kinds of faults, as a rate for each simulated minute. */
 export const faultKinds = [

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { runScenario } from "./seed_run.ts";
 import { scenarios } from "./scenarios/all_scenarios.ts";
-import { isQuickRun } from "../kit/quick_run.ts";
+import { isQuickRun } from "../kit/runner/quick_run.ts";
 
 /** The quick run plays these. They are short, and each is about another part of the server. */
 const quick = [

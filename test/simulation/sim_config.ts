@@ -1,6 +1,6 @@
 import type { EnsembleConfig, ServerConfig } from "../../src/config/server_config.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
-import type { MemoryDisk } from "../kit/memory_disk.ts";
+import type { MemoryDisk } from "../kit/memory/memory_disk.ts";
 import type { Parameters } from "./parameters.ts";
 import { machineOf } from "./machine/sim_server.ts";
 

@@ -21,7 +21,7 @@ import { SimClient } from "./clients/sim_client.ts";
 import { type SessionObserver, SimSession } from "./clients/sim_session.ts";
 import type { Parameters } from "./parameters.ts";
 import { installConfig, memberLines, mirrorOf, ports, readConfig } from "./sim_config.ts";
-import { Chance } from "../kit/chance.ts";
+import { Chance } from "../kit/memory/chance.ts";
 import { Scheduler } from "./machine/scheduler.ts";
 import type { Endpoint } from "./machine/sim_connection.ts";
 import { type SimHost, SimNetwork } from "./machine/sim_network.ts";

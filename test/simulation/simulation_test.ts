@@ -1,14 +1,14 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { makeTempDir } from "../kit/temporary.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import { allCheckers } from "./checkers/all_checkers.ts";
 import { drawParameters, parametersText } from "./parameters.ts";
 import { SimEnsemble } from "./sim_ensemble.ts";
 import { simulate } from "./simulation.ts";
 import { root } from "../../packaging/repository.ts";
-import { runProcess } from "../kit/process.ts";
-import { slowTest } from "../kit/quick_run.ts";
+import { runProcess } from "../kit/processes/process.ts";
+import { slowTest } from "../kit/runner/quick_run.ts";
 
 /** Quick to run: few clients, little time. */
 const short = { chaosMs: 2000, clients: 2, thinkMs: 60 };

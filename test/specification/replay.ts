@@ -1,8 +1,8 @@
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { epochOf } from "../../src/protocol/zxid.ts";
-import { runProcessSync } from "../kit/process.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { runProcessSync } from "../kit/processes/process.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 import type { SpecifiedEvent } from "./specified_events.ts";
 
 /** What the replay needs; see tools.ts. */

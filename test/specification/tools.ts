@@ -9,7 +9,7 @@ import { unzipSync } from "fflate";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { ensureCached, requireProgram, runMaven, runPip } from "../interop/install.ts";
-import { makeTempDir } from "../kit/temporary.ts";
+import { makeTempDir } from "../kit/processes/temporary.ts";
 
 /** Environment variables that name local copies, for a machine that cannot fetch them. */
 const jarVariable = "ZOON_TLA2TOOLS";

@@ -3,11 +3,11 @@ import { expect, test } from "bun:test";
 import { connect } from "../../../mod.ts";
 import { computeDigestId } from "../../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
-import type { RunningProcess } from "../../kit/process.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
+import type { RunningProcess } from "../../kit/processes/process.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon } from "../../kit/zoon.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
 import { WireSession } from "../../wire/session.ts";
 
 const portOf = (run: RunningProcess) =>

@@ -4,11 +4,11 @@ import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "../../../mod.ts";
 import { computeDigestId } from "../../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon } from "../../kit/zoon.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 
 const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const set = (lines: Record<string, string>) =>

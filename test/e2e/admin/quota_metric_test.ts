@@ -1,9 +1,9 @@
 /** The metrics of quotas. */
 import { expect, test } from "bun:test";
 import { fourLetterWord } from "../../../src/local_ensemble/four_letter_word.ts";
-import { alike, createEnsemble, startLedBy } from "../../kit/ensemble.ts";
-import { startServer } from "../../kit/server.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { alike, createEnsemble, startLedBy } from "../../kit/processes/ensemble.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 import { subOps } from "../../wire/frames.ts";
 import { WireSession } from "../../wire/session.ts";
 

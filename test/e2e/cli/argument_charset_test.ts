@@ -1,7 +1,7 @@
 /** Arguments that are not UTF-8, as a terminal in GBK sends them. */
 import { describe, expect, test } from "bun:test";
-import { runProcess } from "../../kit/process.ts";
-import { zoonBinary } from "../../kit/zoon.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { zoonBinary } from "../../kit/processes/zoon.ts";
 import { useShellFixture } from "../shell_harness.ts";
 
 const fixture = useShellFixture();

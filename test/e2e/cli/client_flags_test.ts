@@ -1,6 +1,6 @@
 /** The flags of `zoon shell` itself, and of `lock`, `elect`, `barrier`, `watch` and `discover`. */
 import { describe, expect, test } from "bun:test";
-import { startProxy } from "../../kit/proxy.ts";
+import { startProxy } from "../../kit/network/proxy.ts";
 import { startScript, testRows } from "../flag_rows.ts";
 import { useShellFixture } from "../shell_harness.ts";
 

@@ -3,9 +3,9 @@ import { beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { runZoon, startZoon, zoonBinary } from "../../kit/zoon.ts";
-import { type RunningProcess, runProcessSync } from "../../kit/process.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
+import { runZoon, startZoon, zoonBinary } from "../../kit/processes/zoon.ts";
+import { type RunningProcess, runProcessSync } from "../../kit/processes/process.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
 import { untilMaxMs } from "../../kit/wait.ts";
 import { withoutReport } from "../shell_harness.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { connect } from "../../../mod.ts";
-import { startServer } from "../../kit/server.ts";
-import { runZoon, startZoon } from "../../kit/zoon.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { runZoon, startZoon } from "../../kit/processes/zoon.ts";
 
 test("the payload of an instance keeps its digits, when it is stored and when it is printed", async () => {
   await using server = await startServer();

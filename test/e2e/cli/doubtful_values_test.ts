@@ -1,7 +1,7 @@
 /** A doubtful value keeps its meaning, and gets a warning on stderr. */
 import { expect, test } from "bun:test";
-import { makeTempPath } from "../../kit/temporary.ts";
-import { runZoon, zoonBinary } from "../../kit/zoon.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
+import { runZoon, zoonBinary } from "../../kit/processes/zoon.ts";
 
 test("an address that is none is still published", async () => {
   const discover = [zoonBinary, "discover", "/s", "api"];

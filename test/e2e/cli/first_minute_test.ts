@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { quoteForShell } from "../../../cli/lib/kit/text/shell_word.ts";
 import { root } from "../../../packaging/repository.ts";
-import { patientFlags, zoonBinary } from "../../kit/zoon.ts";
-import { runProcess, runProcessSync } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { TerminalRun } from "../../kit/terminal.ts";
-import { startZoon } from "../../kit/zoon.ts";
-import { unshare } from "../../kit/namespaces.ts";
+import { patientFlags, zoonBinary } from "../../kit/processes/zoon.ts";
+import { runProcess, runProcessSync } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { TerminalRun } from "../../kit/processes/terminal.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
+import { unshare } from "../../kit/processes/namespaces.ts";
 
 function makeDirectory(): string {
   const directory = makeTempDir();

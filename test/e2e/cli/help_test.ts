@@ -1,9 +1,9 @@
 /** The help and the manual that the executable carries. */
 import { expect, test } from "bun:test";
 import { startScript } from "../flag_rows.ts";
-import { zoonBinary } from "../../kit/zoon.ts";
-import { TerminalRun } from "../../kit/terminal.ts";
-import { startZoon } from "../../kit/zoon.ts";
+import { zoonBinary } from "../../kit/processes/zoon.ts";
+import { TerminalRun } from "../../kit/processes/terminal.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
 
 async function print(...words: string[]): Promise<string> {
   const run = startZoon(words);

@@ -2,8 +2,8 @@
 import { describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runProcess } from "../../kit/process.ts";
-import { zoonBinary } from "../../kit/zoon.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { zoonBinary } from "../../kit/processes/zoon.ts";
 import { useShellFixture } from "../shell_harness.ts";
 
 const fixture = useShellFixture();

@@ -1,5 +1,5 @@
 /** Waits until zoon has finished starting a command. Before that, `kill -9` may leave it running. */
-import type { RunningProcess } from "../../kit/process.ts";
+import type { RunningProcess } from "../../kit/processes/process.ts";
 
 /** The first words of the command, for `sh`. The rest runs after {@link finishStart}. */
 export const awaitSignal = `trap 'got=1' USR1; echo waiting >&2; until [ "$got" ]; do sleep 0.02; done`;

@@ -6,11 +6,16 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, globSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Finished, type RunningProcess, runProcessSync, startProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import {
+  type Finished,
+  type RunningProcess,
+  runProcessSync,
+  startProcess,
+} from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { zoonBinary } from "../../kit/zoon.ts";
-import { enterNamespace, unshare } from "../../kit/namespaces.ts";
+import { zoonBinary } from "../../kit/processes/zoon.ts";
+import { enterNamespace, unshare } from "../../kit/processes/namespaces.ts";
 
 const ownNetwork = [...unshare("--net"), "sh", "-ec"];
 const hasOwnNetwork = runProcessSync([...ownNetwork, "ip link set lo up"]).code === 0;

@@ -5,12 +5,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../mod.ts";
 import { root } from "../../../packaging/repository.ts";
-import { alike, createEnsemble, type Member } from "../../kit/ensemble.ts";
-import { startNameServer } from "../../kit/name_server.ts";
-import { runProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { alike, createEnsemble, type Member } from "../../kit/processes/ensemble.ts";
+import { startNameServer } from "../../kit/network/name_server.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon } from "../../kit/zoon.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
 
 const nameServer = await startNameServer();
 const ensemble = await createEnsemble(alike("zoon"));

@@ -1,4 +1,4 @@
-import type { KeyEffect } from "../../kit/key_effect.ts";
+import type { KeyEffect } from "../../kit/config/key_effect.ts";
 import { requestEffects } from "./request_effects.ts";
 import { socketEffects } from "./socket_effects.ts";
 import { tlsEffects } from "./tls_effects.ts";

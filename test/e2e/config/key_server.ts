@@ -2,8 +2,8 @@
 import { connect } from "node:net";
 import { join } from "node:path";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import type { Lines } from "../../kit/key_effect.ts";
-import { type RunningServer, startServer } from "../../kit/server.ts";
+import type { Lines } from "../../kit/config/key_effect.ts";
+import { type RunningServer, startServer } from "../../kit/processes/server.ts";
 
 export const prometheus = {
   "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { connect } from "../../../mod.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { fourLetterWord } from "../../../src/local_ensemble/four_letter_word.ts";
-import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/key_effect.ts";
+import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/config/key_effect.ts";
 import { opcode } from "../../wire/codes.ts";
 import { unlessLost } from "../../wire/connection.ts";
 import { bodies, subOps } from "../../wire/frames.ts";

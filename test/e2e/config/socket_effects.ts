@@ -4,9 +4,15 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { hasIpv6 } from "../../kit/ipv6.ts";
-import { defineEffects, failsWith, type KeyEffect, type Lines, requiring } from "../../kit/key_effect.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { hasIpv6 } from "../../kit/network/ipv6.ts";
+import {
+  defineEffects,
+  failsWith,
+  type KeyEffect,
+  type Lines,
+  requiring,
+} from "../../kit/config/key_effect.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 import { until, within } from "../../kit/wait.ts";
 import { WireSession } from "../../wire/session.ts";
 import { isOpen, listWhere, planMember, prometheus, startWith } from "./key_server.ts";

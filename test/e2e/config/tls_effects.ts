@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { connect, type ConnectionOptions, createServer } from "node:tls";
 import type { KnownKey } from "../../../src/config/keys.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { handshake } from "../../kit/election_station.ts";
-import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/key_effect.ts";
-import type { RunningServer } from "../../kit/server.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { handshake } from "../../kit/replication/election_station.ts";
+import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/config/key_effect.ts";
+import type { RunningServer } from "../../kit/processes/server.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 import { within } from "../../kit/wait.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 import { listWhere, locateFile, planMember, prometheus, startWith } from "./key_server.ts";
 
 function readIdentity(path: string): { cert: string; key: string } {

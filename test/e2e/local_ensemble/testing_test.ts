@@ -5,8 +5,8 @@ import { expect, test } from "bun:test";
 import { connect } from "../../../mod.ts";
 import { Mutex } from "../../../recipes.ts";
 import { startEnsemble } from "../../../testing.ts";
-import { runProcessSync, startProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { runProcessSync, startProcess } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
 
 const root = join(import.meta.dir, "../../..");

@@ -4,8 +4,8 @@ import { delimiter, dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import manifest from "../../../package.json";
 import { root } from "../../../packaging/repository.ts";
-import { runProcess, runProcessSync, startProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { runProcess, runProcessSync, startProcess } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 
 function makeClone(name = "zoon"): string {
   const clone = join(makeTempDir(), name);

@@ -5,8 +5,8 @@ import { gunzipSync } from "node:zlib";
 import { describe, expect, test } from "bun:test";
 import { scriptNames } from "../../../cli/setup/zk_scripts/names.ts";
 import { buildDebianPackage } from "../../../packaging/debian/build.ts";
-import { runProcessSync } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 
 /** A package whose program is an empty script. */
 async function buildSmallPackage(architecture: string): Promise<{ file: string; directory: string }> {

@@ -15,12 +15,12 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import manifest from "../../../package.json";
 import { packForNpm } from "../../../packaging/release/build.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { runProcess, runProcessSync, startProcess } from "../../kit/process.ts";
-import { reserve } from "../../kit/reserve.ts";
-import { readyPattern, startServer } from "../../kit/server.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
-import { zoonBinary } from "../../kit/zoon.ts";
+import { runProcess, runProcessSync, startProcess } from "../../kit/processes/process.ts";
+import { reserve } from "../../kit/runner/reserve.ts";
+import { readyPattern, startServer } from "../../kit/processes/server.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
+import { zoonBinary } from "../../kit/processes/zoon.ts";
 import { type TestServer, testServer } from "../shell_harness.ts";
 
 reserve("lib/");

@@ -18,9 +18,9 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { archive, fillTemplate, releaseUrl, writeInstallers } from "../../../packaging/release/build.ts";
 import { partsList } from "../../../packaging/parts_list.ts";
 import { platformNames } from "../../../packaging/executable/build.ts";
-import { serveFiles } from "../../kit/file_server.ts";
-import { runProcess } from "../../kit/process.ts";
-import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
+import { serveFiles } from "../../kit/network/file_server.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { makeTempDir, makeTempPath } from "../../kit/processes/temporary.ts";
 
 const release = makeTempPath();
 const server = serveFiles(release);

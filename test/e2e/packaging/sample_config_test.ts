@@ -5,9 +5,9 @@ import { expect, test } from "bun:test";
 import { checkConfig } from "../../../cli/lib/checks/file_checks.ts";
 import { connect } from "../../../mod.ts";
 import { root } from "../../../packaging/repository.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../kit/processes/temporary.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 
 const sample = join(root, "conf/zoo_sample.cfg");
 

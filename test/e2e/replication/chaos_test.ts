@@ -7,7 +7,7 @@ import { randomInt } from "node:crypto";
 import { resolve } from "node:path";
 import type { ChaosReport } from "../../chaos/chaos_run.ts";
 import { runLocks } from "../../chaos/lock_run.ts";
-import { startProcess } from "../../kit/process.ts";
+import { startProcess } from "../../kit/processes/process.ts";
 
 const script = resolve(import.meta.dir, "../../chaos/main.ts");
 const kinds = [

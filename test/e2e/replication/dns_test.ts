@@ -1,10 +1,10 @@
 /** Real servers with host names and TLS, while their lookups hang or fail. */
 import { expect, test } from "bun:test";
 import { delayLookups, failLookups, preload, useHostNames } from "../../../bench/sick/machine.ts";
-import { alike, createEnsemble } from "../../kit/ensemble.ts";
-import { othersThan } from "../../kit/leader_faults.ts";
-import { runProcessSync } from "../../kit/process.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { alike, createEnsemble } from "../../kit/processes/ensemble.ts";
+import { othersThan } from "../../kit/processes/leader_faults.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 
 const cfg = {
   sslQuorum: "true",

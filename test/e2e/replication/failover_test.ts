@@ -2,8 +2,14 @@
 import { expect, test } from "bun:test";
 import { connect } from "../../../mod.ts";
 import { localSessionsCfg } from "../../interop/local_session_checks.ts";
-import { alike, createEnsemble, sampleCfg } from "../../kit/ensemble.ts";
-import { depose, type LeaderFault, leaderFaults, noticedOn, othersThan } from "../../kit/leader_faults.ts";
+import { alike, createEnsemble, sampleCfg } from "../../kit/processes/ensemble.ts";
+import {
+  depose,
+  type LeaderFault,
+  leaderFaults,
+  noticedOn,
+  othersThan,
+} from "../../kit/processes/leader_faults.ts";
 import { until } from "../../kit/wait.ts";
 import { createFlags } from "../../wire/codes.ts";
 import { WireSession } from "../../wire/session.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { connect, ConnectionLossError } from "../../../mod.ts";
 import { lineOf, listOf, reconfigCfg, startJoining, superClient } from "../../interop/reconfig_checks.ts";
 import { testReconfiguration } from "../../interop/reconfig_suite.ts";
-import { alike, withEnsemble } from "../../kit/ensemble.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { alike, withEnsemble } from "../../kit/processes/ensemble.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 
 testReconfiguration(["zoon", "zoon", "zoon"]);
 

@@ -1,10 +1,10 @@
 /** Members that refuse each other's certificates or passwords. */
 import { expect, test } from "bun:test";
 import { quorumSaslCfg } from "../../interop/secured_ensemble.ts";
-import { alike, withEnsemble } from "../../kit/ensemble.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { alike, withEnsemble } from "../../kit/processes/ensemble.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 import { until } from "../../kit/wait.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 
 test("the log, mntr and status name the certificate, although the first dial failed for another reason", () => {
   const cfg = {

@@ -1,10 +1,10 @@
 /** The audit log of the executable. The expected fields are what Apache 3.9.5 wrote for the same commands. */
 import { expect, test } from "bun:test";
 import { connect } from "../../../mod.ts";
-import { runProcessSync } from "../../kit/process.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon, zoonBinary } from "../../kit/zoon.ts";
+import { startZoon, zoonBinary } from "../../kit/processes/zoon.ts";
 
 const script = `addauth digest bob:secret
 create /a x

@@ -1,10 +1,10 @@
 /** A server whose data is so old that its numbers end. */
 import { expect, test } from "bun:test";
-import { writeAgedData } from "../../kit/aged_data.ts";
+import { writeAgedData } from "../../kit/storage/aged_data.ts";
 import { fourLetterWord } from "../../../src/local_ensemble/four_letter_word.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 import { createFlags } from "../../wire/codes.ts";
 import { WireSession } from "../../wire/session.ts";
 

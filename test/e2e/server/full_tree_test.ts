@@ -1,8 +1,8 @@
 /** A tree that has reached `maxTreeBytes`. */
 import { expect, test } from "bun:test";
-import { type RunningServer, startServer } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { type RunningServer, startServer } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 import { WireSession } from "../../wire/session.ts";
 
 const systemError = -1;

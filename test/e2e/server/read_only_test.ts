@@ -1,15 +1,15 @@
 /** Read-only mode (`readonlymode.enabled`) with real processes: a server without a quorum serves reads. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { NotReadOnlyError, openClient } from "../../../mod.ts";
-import { runProcessSync } from "../../kit/process.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
 import { until } from "../../kit/wait.ts";
 import { errorCode } from "../../wire/codes.ts";
 import { WireConnection } from "../../wire/connection.ts";
 import { connectFrame } from "../../wire/frames.ts";
 import { WireSession } from "../../wire/session.ts";
 import { failure } from "../../kit/failure.ts";
-import type { Ensemble } from "../../kit/ensemble.ts";
-import { LoneSurvivor } from "../../kit/lone_survivor.ts";
+import type { Ensemble } from "../../kit/processes/ensemble.ts";
+import { LoneSurvivor } from "../../kit/processes/lone_survivor.ts";
 
 const notReadOnly = -119;
 

@@ -4,14 +4,19 @@ import { closeSync, copyFileSync, mkdirSync, openSync, readdirSync, renameSync, 
 import { join } from "node:path";
 import { connect } from "../../../mod.ts";
 import { listChildPids } from "../../../src/io/process/system_file.ts";
-import { enterNamespace, unshare } from "../../kit/namespaces.ts";
-import { runProcess, runProcessSync } from "../../kit/process.ts";
-import { type RunningServer, type ServerOptions, startServer, waitForWorkers } from "../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
-import { TerminalRun } from "../../kit/terminal.ts";
-import { writeKeyStore } from "../../kit/tls_crowd.ts";
+import { enterNamespace, unshare } from "../../kit/processes/namespaces.ts";
+import { runProcess, runProcessSync } from "../../kit/processes/process.ts";
+import {
+  type RunningServer,
+  type ServerOptions,
+  startServer,
+  waitForWorkers,
+} from "../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../kit/processes/temporary.ts";
+import { TerminalRun } from "../../kit/processes/terminal.ts";
+import { writeKeyStore } from "../../kit/tls/tls_crowd.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon, zoonBinary } from "../../kit/zoon.ts";
+import { startZoon, zoonBinary } from "../../kit/processes/zoon.ts";
 
 const isLinux = process.platform === "linux";
 

@@ -5,10 +5,10 @@ import { findPortOwner } from "../../../cli/lib/kit/process/port_owner.ts";
 import { readLayout } from "../../../cli/lib/local_ensemble/ensemble_directory.ts";
 import { computeConsolePort } from "../../../cli/lib/local_ensemble/layout.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { unshare } from "../../kit/namespaces.ts";
-import { runProcessSync } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { patientFlags, startZoon } from "../../kit/zoon.ts";
+import { unshare } from "../../kit/processes/namespaces.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { patientFlags, startZoon } from "../../kit/processes/zoon.ts";
 import { testRows } from "../flag_rows.ts";
 
 describe("server", () => {

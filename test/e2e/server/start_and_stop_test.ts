@@ -3,11 +3,11 @@ import { describe, expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
-import { readyPattern } from "../../kit/server.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { startZoon } from "../../kit/zoon.ts";
+import { readyPattern } from "../../kit/processes/server.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
 import manifest from "../../../package.json";
-import { reserve, takeLock } from "../../kit/reserve.ts";
+import { reserve, takeLock } from "../../kit/runner/reserve.ts";
 
 /** Listens on a port of 127.0.0.1; 0 is any. @returns undefined if it is in use. */
 function listen(port: number): Promise<Server | undefined> {

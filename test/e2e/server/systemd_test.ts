@@ -4,10 +4,10 @@ import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { binary as zoonBinary } from "../../../packaging/executable/build.ts";
-import { type RunningProcess, runProcessSync, startProcess } from "../../kit/process.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
+import { type RunningProcess, runProcessSync, startProcess } from "../../kit/processes/process.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon } from "../../kit/zoon.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
 
 /** Ends when its input does. A signal would reach only the shim that pyenv puts in Python's place. */
 const receiver = `

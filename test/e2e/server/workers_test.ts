@@ -6,14 +6,14 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { listChildPids, readProcessStat } from "../../../src/io/process/system_file.ts";
-import { readyPattern, type RunningServer, startServer, waitForWorkers } from "../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
+import { readyPattern, type RunningServer, startServer, waitForWorkers } from "../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon } from "../../kit/zoon.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
 import { createFlags } from "../../wire/codes.ts";
 import type { Target } from "../../wire/connection.ts";
 import { WireSession } from "../../wire/session.ts";
-import { alike, createEnsemble, type Ensemble } from "../../kit/ensemble.ts";
+import { alike, createEnsemble, type Ensemble } from "../../kit/processes/ensemble.ts";
 
 const processesMax = 64n;
 const ephemeral = { flags: createFlags.ephemeral };

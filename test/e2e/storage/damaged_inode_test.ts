@@ -3,13 +3,13 @@ import { beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../mod.ts";
-import { unshare } from "../../kit/namespaces.ts";
-import { runProcess, runProcessSync } from "../../kit/process.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { unshare } from "../../kit/processes/namespaces.ts";
+import { runProcess, runProcessSync } from "../../kit/processes/process.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { listByZxid } from "../../../src/storage/file_names.ts";
-import { runZoon, zoonBinary } from "../../kit/zoon.ts";
+import { runZoon, zoonBinary } from "../../kit/processes/zoon.ts";
 
 const home = makeTempDir();
 const [original, image, dataDir, cfg, backup] = ["original", "image", "data", "zoo.cfg", "backup.gz"].map((

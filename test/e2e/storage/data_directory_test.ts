@@ -2,10 +2,10 @@
 import { expect, test } from "bun:test";
 import { copyFileSync, cpSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { listLoggedProblems, type RunningServer, startServer } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
+import { listLoggedProblems, type RunningServer, startServer } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon } from "../../kit/zoon.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
 import { WireSession } from "../../wire/session.ts";
 
 test("a standalone server continues after its 2^32nd txn, and can be restarted there", async () => {

@@ -7,10 +7,10 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runProcessSync } from "../../kit/process.ts";
-import { listLoggedProblems, readyPattern, startServer } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
-import { startZoon } from "../../kit/zoon.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
+import { listLoggedProblems, readyPattern, startServer } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
 import { WireSession } from "../../wire/session.ts";
 
 /** In the order of disk_faults.c. */

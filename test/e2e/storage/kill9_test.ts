@@ -5,13 +5,13 @@
 import { expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { readSystemFile } from "../../../src/io/process/system_file.ts";
-import { type RunningServer, startServer } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
+import { type RunningServer, startServer } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
 import { createFlags } from "../../wire/codes.ts";
 import { type ConnectFields } from "../../wire/frames.ts";
 import { WireSession } from "../../wire/session.ts";
-import { isQuickRun } from "../../kit/quick_run.ts";
+import { isQuickRun } from "../../kit/runner/quick_run.ts";
 
 const rounds = isQuickRun ? 2 : 5;
 const writers = 6;

@@ -3,10 +3,10 @@ import { describe, expect, test } from "bun:test";
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 
 const modeOf = (...parts: string[]) => statSync(join(...parts)).mode & 0o777;
 const [usual, withoutOthers] = [0o777 & ~process.umask(), 0o770 & ~process.umask()];

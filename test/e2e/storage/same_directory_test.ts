@@ -1,9 +1,9 @@
 /** `dataDir` and `dataLogDir` as two names of one directory. */
 import { expect, test } from "bun:test";
-import { unshare } from "../../kit/namespaces.ts";
-import { startProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { zoonBinary } from "../../kit/zoon.ts";
+import { unshare } from "../../kit/processes/namespaces.ts";
+import { startProcess } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { zoonBinary } from "../../kit/processes/zoon.ts";
 
 const script = `
 printf '%s\\n' "dataDir=$PWD/data" "dataLogDir=$PWD/log" clientPort=2181 > zoo.cfg

@@ -2,9 +2,9 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { createEnsemble } from "../../kit/ensemble.ts";
+import { createEnsemble } from "../../kit/processes/ensemble.ts";
 import { until } from "../../kit/wait.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 
 test("an observer that has stopped logging writes none, and a follower does", async () => {
   await using ensemble = await createEnsemble(["zoon", "zoon", { flavor: "zoon", isObserver: true }]);

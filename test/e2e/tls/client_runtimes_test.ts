@@ -5,9 +5,9 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { createServer, type Server } from "node:tls";
 import { root } from "../../../packaging/repository.ts";
-import { runProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 
 const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const untrusted = "its certificate is signed by an authority that is not trusted";

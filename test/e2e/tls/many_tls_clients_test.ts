@@ -8,11 +8,11 @@ import { text } from "node:stream/consumers";
 import { connect as dialSecurely } from "node:tls";
 import { connect, type ZooKeeper } from "../../../mod.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { waitForWorkers } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
+import { waitForWorkers } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { startZoon } from "../../kit/zoon.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { startZoon } from "../../kit/processes/zoon.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 import { connectFrame } from "../../wire/frames.ts";
 
 const pem = (name: string) => readFileSync(locateStore(name), "utf8");

@@ -2,11 +2,11 @@
 import { afterAll, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { runProcess } from "../../kit/process.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
-import { runZoon } from "../../kit/zoon.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
+import { runZoon } from "../../kit/processes/zoon.ts";
 
 const [port, httpsPort] = [await freePort(), await freePort()];
 const keyStore = makeTempPath();

@@ -4,9 +4,9 @@
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
-import { runZoon, startZoon } from "../../kit/zoon.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
+import { runZoon, startZoon } from "../../kit/processes/zoon.ts";
 
 test.skipIf(process.platform !== "linux")(
   "status, asked at the port for TLS, finds the other ports of the server",

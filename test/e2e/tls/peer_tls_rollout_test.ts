@@ -2,10 +2,10 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { connect, ConnectionLossError } from "../../../mod.ts";
-import { alike, createEnsemble } from "../../kit/ensemble.ts";
-import { othersThan } from "../../kit/leader_faults.ts";
+import { alike, createEnsemble } from "../../kit/processes/ensemble.ts";
+import { othersThan } from "../../kit/processes/leader_faults.ts";
 import { until } from "../../kit/wait.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 
 const stores = {
   "ssl.quorum.keyStore.location": locateStore("plain.pem"),

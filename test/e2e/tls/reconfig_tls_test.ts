@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { findConnectionProblem } from "../../../cli/lib/connect/connection_problem.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { readyPattern } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
+import { readyPattern } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
 import { until, untilMaxMs } from "../../kit/wait.ts";
-import { runZoon, startZoon } from "../../kit/zoon.ts";
+import { runZoon, startZoon } from "../../kit/processes/zoon.ts";
 
 test("an observer gets a vote, opens a port without TLS, and closes it again; a mirror follows", async () => {
   const directory = makeTempPath();

@@ -8,10 +8,10 @@ import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { listChildPids } from "../../../src/io/process/system_file.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { withEnsemble } from "../../kit/ensemble.ts";
-import { startServer, waitForWorkers } from "../../kit/server.ts";
-import { makeTempPath } from "../../kit/temporary.ts";
-import { makeHello, RawCrowd, writeKeyStore } from "../../kit/tls_crowd.ts";
+import { withEnsemble } from "../../kit/processes/ensemble.ts";
+import { startServer, waitForWorkers } from "../../kit/processes/server.ts";
+import { makeTempPath } from "../../kit/processes/temporary.ts";
+import { makeHello, RawCrowd, writeKeyStore } from "../../kit/tls/tls_crowd.ts";
 import { until } from "../../kit/wait.ts";
 import { WireSession } from "../../wire/session.ts";
 

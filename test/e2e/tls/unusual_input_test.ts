@@ -17,8 +17,8 @@ import {
   sendAndEnd,
   showCertificate,
 } from "../../fuzz/tls_wire.ts";
-import { type RunningServer, startServer } from "../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
+import { type RunningServer, startServer } from "../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../kit/processes/temporary.ts";
 import { opcode } from "../../wire/codes.ts";
 import { unlessLost } from "../../wire/connection.ts";
 import { bodies } from "../../wire/frames.ts";
@@ -180,7 +180,7 @@ describe.each(variants.slice(0, process.platform === "linux" ? 2 : 1))("a server
 });
 
 test("a server refuses members with unusual certificates when it dials them, and says why", async () => {
-  // `test/unit/io/unusual_peers_test.ts` dials all cases. None of these names the member's host.
+  // `test/unit/io/tls/unusual_peers_test.ts` dials all cases. None of these names the member's host.
   const shown = cases.filter(({ title }) =>
     /^(?:no subject|a SPIFFE id|a UUID as an attribute):/.test(title)
   );

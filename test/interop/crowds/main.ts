@@ -6,14 +6,14 @@
  * takes a large reply in one write, and the server never has to hold it.
  */
 import { writeFileSync } from "node:fs";
-import { alike, createEnsemble, type Member, sampleCfg } from "../../kit/ensemble.ts";
-import { runProcessSync } from "../../kit/process.ts";
-import type { Flavor } from "../../kit/server.ts";
+import { alike, createEnsemble, type Member, sampleCfg } from "../../kit/processes/ensemble.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
+import type { Flavor } from "../../kit/processes/server.ts";
 import { WireSession } from "../../wire/session.ts";
 import { flavors } from "../target.ts";
 import { crowds } from "./crowds.ts";
 import type { Crowd, CrowdStage } from "./stage.ts";
-import { unshare } from "../../kit/namespaces.ts";
+import { unshare } from "../../kit/processes/namespaces.ts";
 
 const insideVariable = "ZOON_INSIDE_ETHERNET";
 const memoryMib = 256;

@@ -3,7 +3,7 @@
  * the suite's long form.
  */
 import assert from "node:assert/strict";
-import { startProcess } from "../../kit/process.ts";
+import { startProcess } from "../../kit/processes/process.ts";
 import { within } from "../../kit/wait.ts";
 import { createFlags, opcode } from "../../wire/codes.ts";
 import { bodies, requestFrame, subOps } from "../../wire/frames.ts";

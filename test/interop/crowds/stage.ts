@@ -1,6 +1,6 @@
 /** What a crowd is, and the steps that several crowds share. */
 import assert from "node:assert/strict";
-import type { Member } from "../../kit/ensemble.ts";
+import type { Member } from "../../kit/processes/ensemble.ts";
 import type { Target } from "../../wire/connection.ts";
 import { type ConnectFields, subOps } from "../../wire/frames.ts";
 import type { Reply, WireSession } from "../../wire/session.ts";

@@ -5,7 +5,7 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { Stat } from "../../../src/protocol/stat.ts";
 import type { TxnBody, TxnHeader } from "../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { entryOf } from "../../kit/txns.ts";
+import { entryOf } from "../../kit/storage/txns.ts";
 import { type Operation, pendingOperation, type Request } from "../clients/operation.ts";
 import { AgreedHistory } from "./agreed_history.ts";
 import type { Checker, ClientEvent, EndOfProcess, Fail } from "./checker.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { entryOf } from "../../kit/txns.ts";
+import { entryOf } from "../../kit/storage/txns.ts";
 import { creates, sets, Written, z } from "./_written.ts";
 import { Agreement } from "./agreement.ts";
 import { AtMostOnce } from "./at_most_once.ts";
@@ -22,7 +22,7 @@ import { ReferenceTree } from "./reference_tree.ts";
 import { TotalOrder } from "./total_order.ts";
 import { workerNode } from "./checker.ts";
 import { WorkersFollow } from "./workers_follow.ts";
-import { makeTree } from "../../kit/txns.ts";
+import { makeTree } from "../../kit/storage/txns.ts";
 
 const twoOfThree = { isQuorum: (servers: ReadonlySet<number>) => servers.size >= 2 };
 

@@ -1,5 +1,5 @@
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { makeTree } from "../../kit/pipeline.ts";
+import { makeTree } from "../../kit/serving/pipeline.ts";
 import type { AgreedHistory } from "./agreed_history.ts";
 
 /** A tree that gets the agreed history and nothing else. */

@@ -1,7 +1,7 @@
 /** The excuse for a client that cannot reach its server must not hide a server that fails to close. */
 import { expect, spyOn } from "bun:test";
 import { Connection } from "../../../src/serving/connection.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import type { SimHost } from "../machine/sim_network.ts";
 import { Stage } from "../scenarios/stage.ts";
 

@@ -1,6 +1,6 @@
 /** Clients that take a server to its limits. With {@link shrinkBudget}, a few values of 70 kB are enough. */
 import type { MemoryBudget } from "../../../src/base/memory_budget.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { SimServer } from "../machine/sim_server.ts";
 import { ports } from "../sim_config.ts";
 import type { SimEnsemble } from "../sim_ensemble.ts";

@@ -8,7 +8,7 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import { AddWatchMode } from "../../../src/protocol/watch_event.ts";
 import { decodeStat, type Stat } from "../../../src/protocol/stat.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
-import { multiResults } from "../../kit/multi_results.ts";
+import { multiResults } from "../../kit/serving/multi_results.ts";
 
 /** Writes of ClickHouse Keeper. */
 export type KeeperWrite = "createIfNotExists" | "removeRecursive" | "tryRemove";

@@ -1,7 +1,7 @@
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import type { Timer } from "../../../src/base/clock.ts";
 import type { Network } from "../../../src/base/network.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { SimProcess } from "../machine/sim_process.ts";
 import { isDecided, isWrite, type Operation, type Request } from "./operation.ts";
 import { type ClientQuirks, type SessionObserver, SimSession } from "./sim_session.ts";

@@ -1,4 +1,4 @@
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { MultiPart, Operation, Request } from "./operation.ts";
 
 /** Shares of the operations. */

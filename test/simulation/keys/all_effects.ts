@@ -1,4 +1,4 @@
-import type { KeyEffect } from "../../kit/key_effect.ts";
+import type { KeyEffect } from "../../kit/config/key_effect.ts";
 import { clientEffects } from "./client_effects.ts";
 import { diskEffects } from "./disk_effects.ts";
 import { ensembleEffects } from "./ensemble_effects.ts";

@@ -2,9 +2,9 @@
 import { encodeTtlOwner } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { containerOwner } from "../../../src/protocol/session_id.ts";
-import { defineEffects, failsWith, type KeyEffect } from "../../kit/key_effect.ts";
-import { dirs, writeSnapshotNow } from "../../kit/log_files.ts";
-import { Applier, create, entryOf, makeTree } from "../../kit/txns.ts";
+import { defineEffects, failsWith, type KeyEffect } from "../../kit/config/key_effect.ts";
+import { dirs, writeSnapshotNow } from "../../kit/storage/log_files.ts";
+import { Applier, create, entryOf, makeTree } from "../../kit/storage/txns.ts";
 import { ports } from "../sim_config.ts";
 import { KeyStage, startStandalone, withoutCheckers } from "./key_stage.ts";
 

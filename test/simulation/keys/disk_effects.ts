@@ -1,5 +1,5 @@
 /** What the keys for the txn log and snapshots do. */
-import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/key_effect.ts";
+import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/config/key_effect.ts";
 import { decodeEntry } from "../checkers/znode_history.ts";
 import { KeyStage, startStandalone, withoutCheckers } from "./key_stage.ts";
 

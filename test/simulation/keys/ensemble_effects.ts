@@ -2,7 +2,7 @@
 import { logTexts } from "../../../src/admin/log_texts.ts";
 import { ignoringEvents } from "../../../src/base/network.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
-import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/key_effect.ts";
+import { defineEffects, failsWith, type KeyEffect, type Lines } from "../../kit/config/key_effect.ts";
 import { ports, serverLine } from "../sim_config.ts";
 import { KeyStage, roundMs, withoutCheckers } from "./key_stage.ts";
 

@@ -12,7 +12,7 @@
  * Only then all is healed, and the run ends as any other. All checkers of safety run throughout.
  */
 import { defaults } from "../../../src/config/ensemble_config.ts";
-import { Chance } from "../../kit/chance.ts";
+import { Chance } from "../../kit/memory/chance.ts";
 import type { SimServer } from "../machine/sim_server.ts";
 import { drawParameters, noFaults, type ParameterChanges, type Parameters } from "../parameters.ts";
 import { type Outcome, type Run, runEnsemble, type SimulationOptions } from "../simulation.ts";

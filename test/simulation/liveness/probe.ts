@@ -1,5 +1,5 @@
 import type { Zxid } from "../../../src/protocol/zxid.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { SimServer } from "../machine/sim_server.ts";
 import type { ClientEvent } from "../checkers/checker.ts";
 import type { Request } from "../clients/operation.ts";

@@ -1,5 +1,5 @@
 /** Faults of one server that do not heal. */
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { SimServer } from "../machine/sim_server.ts";
 import { ports } from "../sim_config.ts";
 import type { SimEnsemble } from "../sim_ensemble.ts";

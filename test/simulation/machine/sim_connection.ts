@@ -1,5 +1,5 @@
 import type { Socket, SocketEvents } from "../../../src/base/network.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimProcess } from "./sim_process.ts";
 

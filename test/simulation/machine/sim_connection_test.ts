@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { Chance } from "../../kit/chance.ts";
+import { Chance } from "../../kit/memory/chance.ts";
 import { Scheduler } from "./scheduler.ts";
 import { type Endpoint, Pipe } from "./sim_connection.ts";
 

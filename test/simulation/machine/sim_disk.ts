@@ -1,7 +1,7 @@
 import { assert } from "../../../src/base/assert.ts";
 import type { CallDone, Disk, DiskFile, FileCall, OpenMode } from "../../../src/base/disk.ts";
-import type { MemoryDisk } from "../../kit/memory_disk.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimProcess } from "./sim_process.ts";
 import { hasFsync, pathOf, runCallBlocking, writeThenFsync } from "../../../src/base/file_calls.ts";

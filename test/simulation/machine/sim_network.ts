@@ -7,7 +7,7 @@ import {
   type Socket,
   type SocketEvents,
 } from "../../../src/base/network.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { Scheduler } from "./scheduler.ts";
 import {
   type ConnectedHost,

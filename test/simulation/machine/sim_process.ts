@@ -1,6 +1,6 @@
 import { drainMicrotasks } from "bun:jsc";
 import type { Clock, Timer } from "../../../src/base/clock.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 /** Thrown to end the program of a process that was killed, or lost power, within a call. */

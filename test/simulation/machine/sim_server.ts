@@ -1,5 +1,5 @@
 import { assert, AssertionError } from "../../../src/base/assert.ts";
-import { type DiskCall, MemoryDisk } from "../../kit/memory_disk.ts";
+import { type DiskCall, MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import { DiskError, type DiskErrorCode } from "../../../src/base/disk.ts";
 import type { LogFields, Logger, LogLevel } from "../../../src/base/log.ts";
 import { ListenError } from "../../../src/base/network.ts";
@@ -14,7 +14,7 @@ import { makeWorkerSupport } from "../../../src/workers/worker_hub.ts";
 import { CorruptLogError, DataDirectoryError, RecoveryError } from "../../../src/storage/errors.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { ZnodeStore } from "../../../src/tree/znode_store.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { type DiskTimes, SimDisk } from "./sim_disk.ts";
 import type { SimHost, SimNetwork } from "./sim_network.ts";

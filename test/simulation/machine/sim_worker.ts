@@ -1,4 +1,4 @@
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import type { Network } from "../../../src/base/network.ts";
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";

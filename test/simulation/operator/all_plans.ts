@@ -6,7 +6,7 @@
  * one. Only the first part needs the simulator, and few sequences of stops exist. Both parts are computed
  * once for each input.
  */
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import { sceneAfterSteps } from "./play_plan.ts";
 import type { Image } from "./machines.ts";
 import { type Action, actions as allActions, firsts, type Plan, type Step, stopsOf } from "./plans.ts";

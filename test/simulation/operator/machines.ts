@@ -10,10 +10,10 @@ import { withOnlyMember } from "../../../src/quorum/only_member.ts";
 import { parseZxidFromName, syncMarkerName } from "../../../src/storage/file_names.ts";
 import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { salvageDataFiles, type Survivor } from "../../../src/storage/recovery/survivor.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { makeTree } from "../../kit/pipeline.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { makeTree } from "../../kit/serving/pipeline.ts";
 import type { SimServer } from "../machine/sim_server.ts";
-import { viewOf } from "../../kit/status.ts";
+import { viewOf } from "../../kit/serving/status.ts";
 import { serverLine } from "../sim_config.ts";
 import type { Harm } from "./plans.ts";
 

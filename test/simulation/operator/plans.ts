@@ -1,5 +1,5 @@
 /** The plans of the operator simulation, and random long ones. All short ones are in all_plans.ts. */
-import { Chance } from "../../kit/chance.ts";
+import { Chance } from "../../kit/memory/chance.ts";
 
 /** What happens to whole servers and their logs, and what an operator does about it. */
 export const serverActions = [

@@ -3,8 +3,8 @@
  * needs no more.
  */
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { openDatabase } from "../../kit/databases.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { openDatabase } from "../../kit/storage/databases.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import type { Parameters } from "../parameters.ts";
 import { installConfig } from "../sim_config.ts";
 import {

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { ConnectionLossError } from "../../../src/client/errors.ts";
 import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
 import { Cache } from "../../../src/recipes/cache.ts";
-import { Chance } from "../../kit/chance.ts";
+import { Chance } from "../../kit/memory/chance.ts";
 import type { Actor, Task } from "./actor.ts";
 import { read, textOf } from "./cache_play.ts";
 import { RecipeStage, sessionTimeoutMs } from "./lock_stage.ts";

@@ -1,7 +1,7 @@
 import { drawParameters, type ParameterChanges, parametersText } from "../parameters.ts";
 import { Faults } from "../faults.ts";
 import { SimEnsemble, type Violation } from "../sim_ensemble.ts";
-import type { Chance } from "../../kit/chance.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
 import { Actor, type Task } from "./actor.ts";
 
 /** A use of recipes, to be run while servers and network fail. */

@@ -1,7 +1,7 @@
 /** Recipes under faults, and naive ones that the checkers must find. */
 import { expect, test } from "bun:test";
 import { isLong } from "../../interop/long.ts";
-import { runProcess } from "../../kit/process.ts";
+import { runProcess } from "../../kit/processes/process.ts";
 import { naivePlays } from "./naive.ts";
 import { plays } from "./plays.ts";
 

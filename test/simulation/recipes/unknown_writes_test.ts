@@ -13,7 +13,7 @@ import {
   Services,
   type WaitOptions,
 } from "../../../src/recipes/mod.ts";
-import { pickCases } from "../../kit/quick_run.ts";
+import { pickCases } from "../../kit/runner/quick_run.ts";
 import type { Actor, Task } from "./actor.ts";
 import { RecipeStage } from "./lock_stage.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 import { findLeftovers } from "./leftovers.ts";
 import { revealFields } from "./private_fields.ts";
 

@@ -1,5 +1,5 @@
 import { describeElection, makeElectionMetrics, readElection } from "../../../src/admin/election_text.ts";
-import { viewOf } from "../../kit/status.ts";
+import { viewOf } from "../../kit/serving/status.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 

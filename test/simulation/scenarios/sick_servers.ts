@@ -8,7 +8,7 @@ import { ProbedStage, sickMs, slowDown } from "./probed_stage.ts";
 import type { Scenario } from "./scenario.ts";
 import { event, Stage, type StageOptions } from "./stage.ts";
 import { expectDone, set, usualTimes } from "./unnoticed_elections.ts";
-import { viewOf } from "../../kit/status.ts";
+import { viewOf } from "../../kit/serving/status.ts";
 
 const hangingDisk: Scenario = {
   name: "hanging-disk",

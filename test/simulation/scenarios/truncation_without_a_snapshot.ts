@@ -1,7 +1,7 @@
 import { imageOf, readImage, setBack } from "../operator/machines.ts";
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
-import { writeSnapshotNow } from "../../kit/log_files.ts";
+import { writeSnapshotNow } from "../../kit/storage/log_files.ts";
 import type { SimServer } from "../machine/sim_server.ts";
 
 /** @returns A former leader, which is off. Its only snapshot has a txn that was never committed. */

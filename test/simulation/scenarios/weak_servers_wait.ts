@@ -1,4 +1,4 @@
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import type { SimServer } from "../machine/sim_server.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";

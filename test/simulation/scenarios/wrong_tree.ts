@@ -1,4 +1,4 @@
-import { flipDigest, flipStat, flipValue } from "../../kit/bad_memory.ts";
+import { flipDigest, flipStat, flipValue } from "../../kit/storage/bad_memory.ts";
 import type { SimServer } from "../machine/sim_server.ts";
 import type { Scenario } from "./scenario.ts";
 import { event, Stage, type StageOptions } from "./stage.ts";

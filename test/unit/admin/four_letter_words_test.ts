@@ -8,8 +8,8 @@ import {
   parseFourLetterWhitelist,
 } from "../../../src/admin/four_letter_words.ts";
 import type { StatusView } from "../../../src/admin/status_view.ts";
-import { load } from "../../kit/load_config.ts";
-import { connectionOf, statusOf, strangerOf } from "../../kit/status.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { connectionOf, statusOf, strangerOf } from "../../kit/serving/status.ts";
 
 let connectionResets = 0;
 const settingsOf = (whitelist: string) =>

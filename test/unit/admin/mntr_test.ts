@@ -3,7 +3,7 @@ import { parseMntrFigures } from "../../../cli/lib/status/server_report.ts";
 import type { EnsembleStatus, StatusView } from "../../../src/admin/status_view.ts";
 import { formatPrometheus } from "../../../src/admin/http/prometheus.ts";
 import { formatNotServingLines, mntr, monitor } from "../../../src/admin/words/mntr.ts";
-import { statusOf, statusWithAllMetrics } from "../../kit/status.ts";
+import { statusOf, statusWithAllMetrics } from "../../kit/serving/status.ts";
 
 function valuesOf(text: string): Map<string, string> {
   expect(text).toEndWith("\n");

@@ -10,8 +10,8 @@ import { seededRandom } from "../../../src/base/random.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { Counter } from "../../../src/metrics/counter.ts";
 import { type AuthId, Perms } from "../../../src/protocol/acl.ts";
-import { locateStore, readPeerFrom } from "../../kit/tls_stores.ts";
-import { utf8 } from "../../kit/txns.ts";
+import { locateStore, readPeerFrom } from "../../kit/tls/tls_stores.ts";
+import { utf8 } from "../../kit/storage/txns.ts";
 
 const makeDigestAuth = (superDigest: string | null) =>
   new DigestAuth(systemHasher, { algorithm: "SHA1", superDigest });

@@ -4,7 +4,7 @@ import { IpAuth } from "../../../src/auth/ip_auth.ts";
 import { X509Auth } from "../../../src/auth/x509_auth.ts";
 import { Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
-import { locateStore, readPeerFrom } from "../../kit/tls_stores.ts";
+import { locateStore, readPeerFrom } from "../../kit/tls/tls_stores.ts";
 
 const certificate = readPeerFrom(locateStore("client.pem"));
 const subject = "CN=cli,O=Zoon";

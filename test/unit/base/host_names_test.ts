@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { isNumeric } from "../../../src/base/host.ts";
 import { HostNames } from "../../../src/base/host_names.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
+import { ManualClock } from "../../kit/memory/manual_clock.ts";
 
 const settle = () => new Promise((done) => setImmediate(done));
 

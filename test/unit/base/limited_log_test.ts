@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { LimitedLog } from "../../../src/base/limited_log.ts";
 import { silentLogger } from "../../../src/base/log.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
+import { ManualClock } from "../../kit/memory/manual_clock.ts";
 
 test("each message is logged once a second, and then with the number of those left out", () => {
   const clock = new ManualClock();

@@ -14,7 +14,7 @@ import type { LoggedTxn } from "../../chaos/txn_logs.ts";
 import { creates, sets, statOf } from "../../simulation/checkers/_written.ts";
 import { znodesOf } from "../../simulation/checkers/equal_trees.ts";
 import { type Operation, pendingOperation, type Request } from "../../simulation/clients/operation.ts";
-import { entryOf, makeTree } from "../../kit/txns.ts";
+import { entryOf, makeTree } from "../../kit/storage/txns.ts";
 
 const [alice, bob] = [0x100n, 0x200n];
 const opens: TxnBody = { type: OpCode.createSession, timeoutMs: 3000 };

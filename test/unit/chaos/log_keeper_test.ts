@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { logName, snapshotName } from "../../../src/storage/file_names.ts";
 import { LogKeeper, type LogPlace } from "../../chaos/log_keeper.ts";
-import { logFile } from "../../kit/log_files.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { logFile } from "../../kit/storage/log_files.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 
 /** The data directories of some servers, and what a {@link LogKeeper} makes of them. */
 class Servers implements Disposable {

@@ -2,7 +2,7 @@
  * The proxies of the chaos runs: what is blocked is silent, what heals arrives, and nobody gets past them.
  */
 import { afterEach, describe, expect, test } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { link, linkBothWays } from "../../../src/local_ensemble/links.ts";
 import { HandshakeRewriter } from "../../../src/local_ensemble/handshake_rewriter.ts";

@@ -4,7 +4,7 @@ import { EventType } from "../../../src/protocol/watch_event.ts";
 import { RecordedClient } from "../../chaos/recorded_client.ts";
 import { Recording } from "../../chaos/recording.ts";
 import { failure } from "../../kit/failure.ts";
-import { dataBody, FakeWorld, notificationFrame, replyFrame } from "../../kit/scripted_servers.ts";
+import { dataBody, FakeWorld, notificationFrame, replyFrame } from "../../kit/memory/scripted_servers.ts";
 
 const address = "s1:2181";
 

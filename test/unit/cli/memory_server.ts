@@ -8,8 +8,8 @@ import type { ZooKeeper } from "../../../mod.ts";
 import type { Socket, SocketEvents } from "../../../src/base/network.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import { Client } from "../../../src/client/client.ts";
-import { HubBench } from "../../kit/hub_bench.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
+import { HubBench } from "../../kit/serving/hub_bench.ts";
+import { ManualClock } from "../../kit/memory/manual_clock.ts";
 
 /** What happens to a request. If it or its reply is lost, so is the connection. */
 export type Fate = "pass" | "lose request" | "lose reply";

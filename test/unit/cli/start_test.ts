@@ -2,10 +2,10 @@ import { existsSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { loadCommands } from "../../../cli/command_table.ts";
-import { runProcess } from "../../kit/process.ts";
-import { slowTest } from "../../kit/quick_run.ts";
-import { startServer } from "../../kit/server.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
+import { startServer } from "../../kit/processes/server.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 
 const root = join(import.meta.dir, "../../..");
 

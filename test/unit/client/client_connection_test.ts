@@ -16,8 +16,8 @@ import {
 import type { FailedAttempt, StateChange } from "../../../src/client/types.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { failure } from "../../kit/failure.ts";
-import { dataBody, FakeWorld, replyFrame, writeStat } from "../../kit/scripted_servers.ts";
-import { frame } from "../../kit/frame.ts";
+import { dataBody, FakeWorld, replyFrame, writeStat } from "../../kit/memory/scripted_servers.ts";
+import { frame } from "../../kit/serving/frame.ts";
 import { connectFake, reconnect } from "./session.ts";
 
 test("requests of one event-loop turn are sent in one write, and get their replies in order", async () => {

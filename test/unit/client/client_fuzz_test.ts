@@ -4,7 +4,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { connectFake } from "./session.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const calls: ((client: Client) => Promise<unknown>)[] = [
   (client) => client.create("/a", "x"),

@@ -7,7 +7,7 @@ import { decodeAcl, openAcl, readAcl } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { JuteReader } from "../../../src/jute/reader.ts";
 import { failure } from "../../kit/failure.ts";
-import { dataBody, writeStat } from "../../kit/scripted_servers.ts";
+import { dataBody, writeStat } from "../../kit/memory/scripted_servers.ts";
 import { connectFake } from "./session.ts";
 
 const createCases: [string, CreateOptions, number, number, number | null][] = [

@@ -6,9 +6,9 @@ import type { WatchEvent, WatchListener } from "../../../src/client/types.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import { failure } from "../../kit/failure.ts";
-import { dataBody, notificationFrame, replyFrame, writeStat } from "../../kit/scripted_servers.ts";
+import { dataBody, notificationFrame, replyFrame, writeStat } from "../../kit/memory/scripted_servers.ts";
 import { connectFake, type FakeSession, reconnect } from "./session.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** A listener that writes down what it hears. */
 function recorder(): { events: WatchEvent[]; listen: WatchListener; types: () => string[] } {

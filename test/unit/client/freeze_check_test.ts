@@ -4,7 +4,7 @@ import { Client } from "../../../src/client/client.ts";
 import { ConnectionLossError } from "../../../src/client/errors.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { failure } from "../../kit/failure.ts";
-import { dataBody, FakeWorld, replyFrame } from "../../kit/scripted_servers.ts";
+import { dataBody, FakeWorld, replyFrame } from "../../kit/memory/scripted_servers.ts";
 
 const serving = "Zookeeper version: 3.9.5\nMode: follower\n";
 const looking = "This ZooKeeper instance is not currently serving requests\n";

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { environmentOf } from "../../../src/client/internals.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
-import { FakeWorld, replyFrame } from "../../kit/scripted_servers.ts";
+import { FakeWorld, replyFrame } from "../../kit/memory/scripted_servers.ts";
 import { connectFake } from "./session.ts";
 import { Client } from "../../../src/client/client.ts";
 

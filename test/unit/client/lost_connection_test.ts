@@ -6,7 +6,7 @@ import { EventStream } from "../../../src/client/watch_stream.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { failure } from "../../kit/failure.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { connectFake, reconnect } from "./session.ts";
 
 test("a write that waited for a connection, and was then sent, may have been carried out", async () => {

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { Client } from "../../../src/client/client.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { FakeWorld } from "../../kit/scripted_servers.ts";
+import { FakeWorld } from "../../kit/memory/scripted_servers.ts";
 
 const names = ["h1:2181", "h2:2181", "h3:2181"];
 

@@ -1,6 +1,6 @@
 import { expect } from "bun:test";
 import { MarshallingError } from "../../../mod.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { MemoryServer } from "../cli/memory_server.ts";
 
 slowTest("the error for a multi whose txn is too large names the size before the release", async () => {

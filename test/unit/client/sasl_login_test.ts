@@ -8,7 +8,7 @@ import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { clientRealm, DigestServer } from "../../../src/protocol/sasl/digest_md5.ts";
 import { failure } from "../../kit/failure.ts";
-import { dataBody, FakeWorld, type ServerSide } from "../../kit/scripted_servers.ts";
+import { dataBody, FakeWorld, type ServerSide } from "../../kit/memory/scripted_servers.ts";
 
 const sasl = { username: "bob", password: "bob secret" };
 

@@ -1,6 +1,6 @@
 import { Client } from "../../../src/client/client.ts";
 import type { ClientOptions } from "../../../src/client/types.ts";
-import { type FakeServer, FakeWorld, type ServerSide } from "../../kit/scripted_servers.ts";
+import { type FakeServer, FakeWorld, type ServerSide } from "../../kit/memory/scripted_servers.ts";
 
 /** A client with one scripted server. */
 export interface FakeSession {

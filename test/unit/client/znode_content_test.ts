@@ -5,7 +5,7 @@ import { MarshallingError } from "../../../src/client/errors.ts";
 import { ReadContent } from "../../../src/client/znode_content.ts";
 import type { NodeContent } from "../../../src/client/types.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { dataBody } from "../../kit/scripted_servers.ts";
+import { dataBody } from "../../kit/memory/scripted_servers.ts";
 import { connectFake } from "./session.ts";
 
 async function read(text: string): Promise<NodeContent> {

@@ -6,9 +6,9 @@ import { describe, expect, test } from "bun:test";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { prometheusProvider } from "../../../src/config/key_rows/monitoring.ts";
 import type { KnownKey } from "../../../src/config/keys.ts";
-import { workingKeys } from "../../kit/key_effect.ts";
-import { load } from "../../kit/load_config.ts";
-import { pickCases, slowTest } from "../../kit/quick_run.ts";
+import { workingKeys } from "../../kit/config/key_effect.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { pickCases, slowTest } from "../../kit/runner/quick_run.ts";
 import { listConfigFields } from "./config_fields.ts";
 
 const base = "dataDir=/data\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
-import { load, refusal } from "../../kit/load_config.ts";
+import { load, refusal } from "../../kit/config/load_config.ts";
 
 const base = "dataDir=/data\ninitLimit=10\nsyncLimit=5\n";
 const three =

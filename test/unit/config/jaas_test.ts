@@ -3,7 +3,7 @@ import { LineError } from "../../../src/base/text.ts";
 import { findKerberosSection, findLoginUser, parseJaas, resolveJaasPath } from "../../../src/config/jaas.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import { readPasswords } from "../../../src/config/jaas_file.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 test("sections, modules and options are read as Java reads them", () => {
   const config = parseJaas(`/* users

@@ -4,7 +4,7 @@ import { digestBytes } from "../../../src/base/digest_algorithms.ts";
 import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { findIdProblem } from "../../../src/protocol/acl.ts";
-import { load, refusal } from "../../kit/load_config.ts";
+import { load, refusal } from "../../kit/config/load_config.ts";
 
 const cfg = "dataDir=/data\nclientPort=2181\n";
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { ignoredJavaSecurity, noCanonicalNames } from "../../../src/config/java_security.ts";
 import { findIgnoredFlagTopic } from "../../../src/config/java_topics.ts";
 import { knownKeys } from "../../../src/config/keys.ts";
-import { load } from "../../kit/load_config.ts";
+import { load } from "../../kit/config/load_config.ts";
 
 const plain = "dataDir=/data\nclientPort=2181\n";
 const tls = `${plain}secureClientPort=2281\nssl.keyStore.location=/k\nssl.trustStore.location=/t\n`;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { load, refusal } from "../../kit/load_config.ts";
+import { load, refusal } from "../../kit/config/load_config.ts";
 
 const dirOf = (dataDir: string) => ({ cfg: `clientPort=1\ndataDir=${dataDir}\n`, isWindows: false });
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import type { QuorumTlsConfig, TlsConfig } from "../../../src/config/tls_config.ts";
-import { load, refusal } from "../../kit/load_config.ts";
+import { load, refusal } from "../../kit/config/load_config.ts";
 
 const minimal = "dataDir=/data\nclientPort=2181\n";
 

@@ -4,7 +4,7 @@
  * silence: it works, or is in `unused` or `unknown`, which the server logs, or refuses the start.
  */
 import { expect, test } from "bun:test";
-import { load, refusal } from "../../kit/load_config.ts";
+import { load, refusal } from "../../kit/config/load_config.ts";
 
 interface Sample {
   /** Keys and values, `;` between them. */

@@ -5,8 +5,8 @@
 import { expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
-import { load, type LoadInput } from "../../kit/load_config.ts";
-import { countCases, slowTest } from "../../kit/quick_run.ts";
+import { load, type LoadInput } from "../../kit/config/load_config.ts";
+import { countCases, slowTest } from "../../kit/runner/quick_run.ts";
 
 const secret = "q7Zx9vKwJ3mB";
 /** Four letters of it in a row are too many. */

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { collectConfigSources } from "../../../cli/lib/server_config/config_sources.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
-import { runProcessSync } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const [certain, uncertain] = readFileSync(join(import.meta.dir, "shell_samples.txt"), "utf8").trim().split(
   "\n\n",

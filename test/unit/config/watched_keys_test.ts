@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { root } from "../../../packaging/repository.ts";
 import type { KnownKey } from "../../../src/config/keys.ts";
 import { executableEffects } from "../../e2e/config/all_effects.ts";
-import { workingKeys } from "../../kit/key_effect.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { workingKeys } from "../../kit/config/key_effect.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { simulatedEffects } from "../../simulation/keys/all_effects.ts";
 
 /** A test's title, and the name of the constant or function that sets the key, unless the test does. */

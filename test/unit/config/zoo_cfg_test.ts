@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { load, refusal } from "../../kit/load_config.ts";
+import { load, refusal } from "../../kit/config/load_config.ts";
 
 const minimal = "dataDir=/data\nclientPort=2181\n";
 const configOf = (more: string) => load({ cfg: minimal + more }).config;

@@ -12,7 +12,7 @@ import {
   type LearnerSyncEffects,
   type LeaveCause,
 } from "../../../src/consensus/learner_protocol.ts";
-import { packet, show, txn } from "../../kit/zab.ts";
+import { packet, show, txn } from "../../kit/replication/zab.ts";
 
 /** Writes down what a learner asks of its host. */
 export class RecordedLearner implements LearnerProtocolEffects, LearnerSyncEffects {

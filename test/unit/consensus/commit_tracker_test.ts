@@ -5,7 +5,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import { CommitTracker, type CommitTrackerEffects } from "../../../src/consensus/commit_tracker.ts";
-import { quorum } from "../../kit/zab.ts";
+import { quorum } from "../../kit/replication/zab.ts";
 import { runScript } from "./script.ts";
 
 const unexpected: CommitTrackerEffects = {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { CommittedLog } from "../../../src/consensus/committed_log.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 const bytesOf = (zxid: Zxid, length: number) => new Uint8Array(length).fill(zxid % 251);
 

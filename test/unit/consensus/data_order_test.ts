@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { chooseBestData } from "../../../src/consensus/data_order.ts";
-import { dataOf } from "../../kit/histories.ts";
+import { dataOf } from "../../kit/replication/histories.ts";
 
 const uncommitted = { committed: 0 };
 

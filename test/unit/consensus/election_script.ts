@@ -4,7 +4,7 @@ import { ElectionDriver } from "../../../src/consensus/election_driver.ts";
 import { longMin, type Notification, type PeerState } from "../../../src/protocol/notification.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { Quorum, ServerId } from "../../../src/quorum/quorum.ts";
-import { selfOf } from "../../kit/histories.ts";
+import { selfOf } from "../../kit/replication/histories.ts";
 
 /** The words of a command that have the form `key=value`. */
 class Options {

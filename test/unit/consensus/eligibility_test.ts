@@ -8,7 +8,7 @@ import { type ElectionInput, ReceivedVotes } from "../../../src/consensus/electi
 import type { DataSummary } from "../../../src/protocol/data_summary.ts";
 import { longMin, type Notification } from "../../../src/protocol/notification.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
-import { dataOf, zxidOf } from "../../kit/histories.ts";
+import { dataOf, zxidOf } from "../../kit/replication/histories.ts";
 
 const configText = "server.1=a\nserver.2=b\nserver.3=c";
 

@@ -8,7 +8,7 @@ import {
   withEntries,
 } from "../../../src/consensus/history.ts";
 import type { DataSummary, HistoryEntry } from "../../../src/protocol/data_summary.ts";
-import { dataOf, zxidOf } from "../../kit/histories.ts";
+import { dataOf, zxidOf } from "../../kit/replication/histories.ts";
 
 const knows = (committed: string) => ({ committed: zxidOf(committed) });
 const damaged = { state: "damaged" } as const;

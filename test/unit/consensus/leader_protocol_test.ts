@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { fileURLToPath } from "node:url";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
@@ -8,7 +8,7 @@ import { votesInAny } from "../../../src/quorum/quorum.ts";
 import { LeaderProtocol, type LeaderProtocolEffects } from "../../../src/consensus/leader_protocol.ts";
 import type { LearnerIntroduction } from "../../../src/consensus/leader_protocol_host.ts";
 import type { LearnerProgress } from "../../../src/consensus/learner_progress.ts";
-import { option, plain, quorum, show, zxid } from "../../kit/zab.ts";
+import { option, plain, quorum, show, zxid } from "../../kit/replication/zab.ts";
 import { runScript } from "./script.ts";
 
 /** A leader whose effects become lines of text. Its learners are found by the names of their connections. */

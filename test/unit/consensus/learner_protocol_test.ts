@@ -1,13 +1,13 @@
 import { describe, expect, test } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { fileURLToPath } from "node:url";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { LeaderFeature } from "../../../src/protocol/peer_features.ts";
 import { encodeLeaderInfo, packetName, PacketType } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { leaderPacket, RecordedLearner } from "./_recorded_learner.ts";
-import { dataOf } from "../../kit/histories.ts";
-import { option, packet, txn, zxid, zxids } from "../../kit/zab.ts";
+import { dataOf } from "../../kit/replication/histories.ts";
+import { option, packet, txn, zxid, zxids } from "../../kit/replication/zab.ts";
 import { runScript } from "./script.ts";
 
 const types = new Map(Object.values(PacketType).map((type) => [packetName(type), type]));

@@ -2,9 +2,9 @@ import { expect, test } from "bun:test";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { untrustedZxid } from "../../../src/consensus/vote.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
-import { ElectionWorld, type Weather } from "../../kit/election_world.ts";
-import type { Disk } from "../../kit/histories.ts";
-import { countCases, slowTest } from "../../kit/quick_run.ts";
+import { ElectionWorld, type Weather } from "../../kit/replication/election_world.ts";
+import type { Disk } from "../../kit/replication/histories.ts";
+import { countCases, slowTest } from "../../kit/runner/quick_run.ts";
 
 const calm: Weather = { latencyMsMax: 5, breaks: 0, crashes: 0, pauses: 0 };
 const committed = 0x200000009;

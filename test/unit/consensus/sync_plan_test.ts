@@ -5,9 +5,9 @@ import { PacketType } from "../../../src/protocol/quorum_packet.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { CommittedLog } from "../../../src/consensus/committed_log.ts";
 import { type CatchUpLog, planSync, type SyncState } from "../../../src/consensus/sync_plan.ts";
-import { option, packetsIn, plain, show, showPacket, txn, zxid, zxids } from "../../kit/zab.ts";
+import { option, packetsIn, plain, show, showPacket, txn, zxid, zxids } from "../../kit/replication/zab.ts";
 import { runScript } from "./script.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** A log on disk. */
 class DiskLog implements CatchUpLog {

@@ -8,8 +8,8 @@ import {
   LineWriter,
   type LogOptions,
 } from "../../../src/io/stderr_log.ts";
-import { runProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 
 const wallMs = Date.UTC(2026, 10, 21, 1, 26, 19, 123);
 

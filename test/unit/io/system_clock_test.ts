@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { SystemClock } from "../../../src/io/system_clock.ts";
-import { runProcess } from "../../kit/process.ts";
+import { runProcess } from "../../kit/processes/process.ts";
 
 test("monotonic time does not go back, and wall time is the machine's", () => {
   const clock = new SystemClock();

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runProcessSync } from "../../kit/process.ts";
-import { slowTest } from "../../kit/quick_run.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { runProcessSync } from "../../kit/processes/process.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 import { type CodeChange, findChanges } from "../../mutations/code_changes.ts";
 import {
   addSwitches,

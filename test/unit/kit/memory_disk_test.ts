@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
-import { codeOf, testDisk } from "../../kit/disk_suite.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { codeOf, testDisk } from "../../kit/storage/disk_suite.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const bytes = (value: string) => new TextEncoder().encode(value);

@@ -2,10 +2,10 @@ import { expect, test } from "bun:test";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expectFailure } from "../../kit/failure.ts";
-import { runProcess, runProcessSync, startProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { runProcess, runProcessSync, startProcess } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
-import { pickCases } from "../../kit/quick_run.ts";
+import { pickCases } from "../../kit/runner/quick_run.ts";
 
 const kit = resolve(import.meta.dir, "../../kit");
 const bun = (program: string) => [process.execPath, "-e", program];
@@ -37,8 +37,8 @@ test.each(pickCases(["test", "test --isolate", "test --parallel=2", "run"]))(
     const directory = makeTempDir();
     const files = ["a_test.ts", "b_test.ts"].map((name) => join(directory, name));
     const source = `
-    import { startProcess } from ${JSON.stringify(join(kit, "process.ts"))};
-    import { makeTempDir } from ${JSON.stringify(join(kit, "temporary.ts"))};
+    import { startProcess } from ${JSON.stringify(join(kit, "processes/process.ts"))};
+    import { makeTempDir } from ${JSON.stringify(join(kit, "processes/temporary.ts"))};
     const made = [makeTempDir(), startProcess(${JSON.stringify(bun("await Bun.sleep(120_000)"))}).pid];
     await Bun.write(import.meta.path + ".json", JSON.stringify(made));
     ${mode === "run" ? "process.exit()" : 'require("bun:test").test("one", () => {})'}`;
@@ -67,15 +67,19 @@ test.skipIf(process.platform === "win32").each(pickCases([
     file,
     `import { test } from "bun:test";
     test("one", async () => {
-      const { startProcess } = ${importFromKit("process.ts")};
-      const { makeTempDir } = ${importFromKit("temporary.ts")};
+      const { startProcess } = ${importFromKit("processes/process.ts")};
+      const { makeTempDir } = ${importFromKit("processes/temporary.ts")};
       const directory = makeTempDir();
       const script = directory + "/sleep";
       require("node:fs").symlinkSync(${JSON.stringify(join(import.meta.dir, "sleep.sh"))}, script);
       const paused = startProcess([script]);
       startProcess(["sh", "-c", '"$0" & wait', script], { ownGroup: true });
-      new (${importFromKit("terminal.ts")}.TerminalRun)(["nohup", script], { columns: 80, cwd: directory });
-      (await ${importFromKit("ensemble.ts")}.createEnsemble(["zoon"], { binary: script })).members[0].start();
+      new (${
+      importFromKit("processes/terminal.ts")
+    }.TerminalRun)(["nohup", script], { columns: 80, cwd: directory });
+      (await ${
+      importFromKit("processes/ensemble.ts")
+    }.createEnsemble(["zoon"], { binary: script })).members[0].start();
       const pids = await ${importFromKit("wait.ts")}.until("four processes", async () => {
         const pids = (await Bun.file(script + ".pids").text().catch(() => "")).match(/\\d+/g);
         return pids?.length === 4 && pids.map(Number);

@@ -1,14 +1,14 @@
 import { beforeAll, describe, expect, test } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import manifest from "../../../package.json";
 import { tryLock } from "../../../packaging/file_lock.ts";
 import { root } from "../../../packaging/repository.ts";
 import { zoonVersion } from "../../../src/admin/version.ts";
-import { runProcess, startProcess } from "../../kit/process.ts";
-import { runSuites, type Suite } from "../../kit/suites.ts";
-import { makeTempDir, makeTempPath } from "../../kit/temporary.ts";
+import { runProcess, startProcess } from "../../kit/processes/process.ts";
+import { runSuites, type Suite } from "../../kit/runner/suites.ts";
+import { makeTempDir, makeTempPath } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
 
 /** Writes test files. @returns Their paths from the root of the repository. */
@@ -112,8 +112,8 @@ slowTest("a failed test of the executable shows the stderr of its own commands",
   const kit = (name: string) => JSON.stringify(join(root, "test/kit", name));
   writeFileSync(
     file,
-    `import { expect, test } from ${kit("test_with_stderr.ts")};
-    import { runProcess } from ${kit("process.ts")};
+    `import { expect, test } from ${kit("runner/test_with_stderr.ts")};
+    import { runProcess } from ${kit("processes/process.ts")};
     test.concurrent.each(["first", "second"])("%s", async (name) => {
       const { code } = await runProcess(["sh", "-c", 'echo "the $0 cause" >&2; exit 1', name]);
       expect(code).toBe(name === "first" ? 0 : 1);

@@ -2,9 +2,9 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../../../packaging/repository.ts";
-import { runProcess } from "../../kit/process.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { listZoonVariables } from "../../kit/user_variables.ts";
+import { runProcess } from "../../kit/processes/process.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { listZoonVariables } from "../../kit/runner/user_variables.ts";
 
 test("a bare bun test passes none of the user's variables to a test, and keeps those for downloads", async () => {
   const listed = listZoonVariables().map((name) => name.replace("…", "X"));

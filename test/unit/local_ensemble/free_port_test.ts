@@ -1,8 +1,8 @@
 import { expect } from "bun:test";
 import { join } from "node:path";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { startProcess } from "../../kit/process.ts";
+import { startProcess } from "../../kit/processes/process.ts";
 
 async function ports(count: number): Promise<number[]> {
   const found: number[] = [];

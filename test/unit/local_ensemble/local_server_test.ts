@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findExitReason } from "../../../cli/ensemble/log_reason.ts";
 import { LocalServer } from "../../../src/local_ensemble/local_server.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 
 let home = "";
 beforeEach(() => {

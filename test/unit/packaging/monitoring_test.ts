@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { formatPrometheus } from "../../../src/admin/http/prometheus.ts";
-import { statusWithAllMetrics } from "../../kit/status.ts";
+import { statusWithAllMetrics } from "../../kit/serving/status.ts";
 
 const files = join(import.meta.dir, "../../../packaging/monitoring");
 /** Words of PromQL, and what stands for a value in Grafana. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { noticesText } from "../../../packaging/notices.ts";
 import { runtimeParts } from "../../../packaging/parts_list.ts";
 import { root } from "../../../packaging/repository.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 slowTest("each part under MIT or BSD has a copyright line and the text of its licence", async () => {
   const sections = (await noticesText()).split(/^={80}\n/m).filter((text) =>

@@ -5,7 +5,7 @@ import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { createBody, multiBody, pathAndVersion, PipelineBench, setDataBody } from "./pipeline_bench.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 test("the end of a session needs no pending znode for its ephemerals or their parents", () => {
   const bench = new PipelineBench({ entryBytesMax: 500 });

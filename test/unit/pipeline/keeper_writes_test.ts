@@ -9,9 +9,9 @@ import { encodePathAndLimit } from "../../../src/protocol/keeper_requests.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat, type Stat, statBytes } from "../../../src/protocol/stat.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
-import { anyStat, encodeCheckStat } from "../../kit/request_bodies.ts";
-import { multiResults } from "../../kit/multi_results.ts";
-import { pathsIn } from "../../kit/pipeline.ts";
+import { anyStat, encodeCheckStat } from "../../kit/serving/request_bodies.ts";
+import { multiResults } from "../../kit/serving/multi_results.ts";
+import { pathsIn } from "../../kit/serving/pipeline.ts";
 import { decodeEntry } from "../../simulation/checkers/znode_history.ts";
 import {
   createBody,
@@ -22,7 +22,7 @@ import {
   setAclBody,
   setDataBody,
 } from "./pipeline_bench.ts";
-import { countCases, slowTest } from "../../kit/quick_run.ts";
+import { countCases, slowTest } from "../../kit/runner/quick_run.ts";
 
 type Body = (body: JuteWriter) => void;
 type Part = [code: number, write: Body];

@@ -4,10 +4,10 @@ import { openAcl } from "../../../src/protocol/acl.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { type Age, agedTree } from "../../kit/aged_data.ts";
-import { RecordedLogger } from "../../kit/log_files.ts";
-import { pathsIn } from "../../kit/pipeline.ts";
-import { create, entryOf, setData } from "../../kit/txns.ts";
+import { type Age, agedTree } from "../../kit/storage/aged_data.ts";
+import { RecordedLogger } from "../../kit/storage/log_files.ts";
+import { pathsIn } from "../../kit/serving/pipeline.ts";
+import { create, entryOf, setData } from "../../kit/storage/txns.ts";
 import {
   createBody,
   multiBody,

@@ -4,9 +4,9 @@ import type { JuteWriter } from "../../../src/jute/writer.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { describeZnodes } from "../../kit/pipeline.ts";
+import { describeZnodes } from "../../kit/serving/pipeline.ts";
 import { createBody, multiBody, pathAndVersion, PipelineBench, setDataBody } from "./pipeline_bench.ts";
-import { pickCases } from "../../kit/quick_run.ts";
+import { pickCases } from "../../kit/runner/quick_run.ts";
 
 type Write = [code: number, body: (body: JuteWriter) => void];
 

@@ -7,8 +7,8 @@ import { type Acl, decodeAcl, openAcl, Perms, readAcl } from "../../../src/proto
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { statBytes } from "../../../src/protocol/stat.ts";
-import { HubBench } from "../../kit/hub_bench.ts";
-import { authBody, readBody } from "../../kit/request_bodies.ts";
+import { HubBench } from "../../kit/serving/hub_bench.ts";
+import { authBody, readBody } from "../../kit/serving/request_bodies.ts";
 import {
   createBody,
   multiBody,

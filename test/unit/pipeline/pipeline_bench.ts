@@ -9,8 +9,8 @@ import { WriteReplyBuilder } from "../../../src/pipeline/write_reply.ts";
 import { type Acl, type AuthId, openAcl } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { makePreparation, makeTree, testAccess } from "../../kit/pipeline.ts";
-import { createBody } from "../../kit/request_bodies.ts";
+import { makePreparation, makeTree, testAccess } from "../../kit/serving/pipeline.ts";
+import { createBody } from "../../kit/serving/request_bodies.ts";
 
 export {
   createBody,
@@ -19,7 +19,7 @@ export {
   pathAndVersion,
   setAclBody,
   setDataBody,
-} from "../../kit/request_bodies.ts";
+} from "../../kit/serving/request_bodies.ts";
 
 /** @returns The txn that was prepared last, as bytes of its own. */
 export function entryOf({ entry }: Preparation): Uint8Array {

@@ -17,7 +17,7 @@ import {
   setAclBody,
   setDataBody,
 } from "./pipeline_bench.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 const emptyBody = () => {};
 

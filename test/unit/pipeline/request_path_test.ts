@@ -4,7 +4,7 @@ import { JuteError, JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { RequestPath } from "../../../src/pipeline/request_path.ts";
 import { findPathProblem, formatSequenceSuffix, parentPath } from "../../../src/protocol/path.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 const utf8 = new TextEncoder();
 

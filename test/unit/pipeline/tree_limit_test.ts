@@ -7,7 +7,7 @@ import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { readMultiHeader } from "../../../src/protocol/multi_header.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { pathsIn } from "../../kit/pipeline.ts";
+import { pathsIn } from "../../kit/serving/pipeline.ts";
 import {
   createBody,
   multiBody,
@@ -16,7 +16,7 @@ import {
   setAclBody,
   setDataBody,
 } from "./pipeline_bench.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const treeBytesMax = 1_000_000;
 const { ok, systemError } = ErrorCode;

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { CommittedLog, type LoggedEntry } from "../../../src/consensus/committed_log.ts";
 import { TxnCopies } from "../../../src/pipeline/txn_copies.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** Copies 3,000 txns, and checks each one as long as it is needed. @returns The number of buffers. */
 function copyAll(sizes: readonly number[], unappliedMax: number, keptMax: number): number {

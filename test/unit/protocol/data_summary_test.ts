@@ -4,7 +4,7 @@ import {
   encodeNotification,
   type Notification,
 } from "../../../src/protocol/notification.ts";
-import { dataOf } from "../../kit/histories.ts";
+import { dataOf } from "../../kit/replication/histories.ts";
 
 const vote: Notification = {
   state: "LOOKING",

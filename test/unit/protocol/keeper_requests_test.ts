@@ -9,7 +9,7 @@ import {
   encodeListWithStatAndData,
   encodePathAndLimit,
 } from "../../../src/protocol/keeper_requests.ts";
-import { anyStat, encodeCheckStat } from "../../kit/request_bodies.ts";
+import { anyStat, encodeCheckStat } from "../../kit/serving/request_bodies.ts";
 
 function hexOf(write: (writer: JuteWriter) => void): string {
   const writer = new JuteWriter();

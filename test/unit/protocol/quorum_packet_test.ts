@@ -25,7 +25,7 @@ import {
   writePacketWithIds,
 } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const hex = (text: string) => Uint8Array.from(Buffer.from(text.replaceAll(/\s/g, ""), "hex"));
 

@@ -13,8 +13,8 @@ import {
   PacketType,
   writePacket,
 } from "../../../src/protocol/quorum_packet.ts";
-import { zxidOf } from "../../kit/histories.ts";
-import { packetsIn } from "../../kit/zab.ts";
+import { zxidOf } from "../../kit/replication/histories.ts";
+import { packetsIn } from "../../kit/replication/zab.ts";
 
 const parseHex = (...parts: string[]) => Uint8Array.fromHex(parts.join("").replaceAll(" ", ""));
 

@@ -7,7 +7,7 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import { openAcl } from "../../../src/protocol/acl.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
 import { findTxnProblem } from "../../../src/protocol/txn_check.ts";
-import { create, entryOf } from "../../kit/txns.ts";
+import { create, entryOf } from "../../kit/storage/txns.ts";
 
 const data = new TextEncoder().encode("data");
 const bodies: readonly TxnBody[] = [

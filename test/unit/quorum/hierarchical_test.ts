@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { AssertionError } from "../../../src/base/assert.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { Hierarchical } from "../../../src/quorum/hierarchical.ts";

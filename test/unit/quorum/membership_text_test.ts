@@ -3,7 +3,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { formatMembership, makeQuorum, type Membership, votersOf } from "../../../src/quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { randomMembership } from "./_memberships.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 /** @returns What the refusal says. */
 function refusalOf(text: string): string {

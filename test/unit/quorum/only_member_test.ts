@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { findMember } from "../../../src/quorum/membership.ts";
 import { withOnlyMember } from "../../../src/quorum/only_member.ts";
-import { load } from "../../kit/load_config.ts";
+import { load } from "../../kit/config/load_config.ts";
 
 const settings = "dataDir=/data\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n# mine\nreconfigEnabled=true\n";
 const servers = ["server.1=zk1:2888:3888", "server.2=zk2:2888:3888", "server.3=zk3:2888:3888:observer"];

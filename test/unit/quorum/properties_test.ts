@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { LineError } from "../../../src/base/text.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";

@@ -7,7 +7,7 @@ import {
   type ReconfigState,
   reconfigure,
 } from "../../../src/quorum/reconfigure.ts";
-import { load, refusal } from "../../kit/load_config.ts";
+import { load, refusal } from "../../kit/config/load_config.ts";
 import { membershipOf } from "./_memberships.ts";
 
 const three = membershipOf(

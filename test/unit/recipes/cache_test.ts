@@ -3,7 +3,7 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import { Cache } from "../../../src/recipes/cache.ts";
-import { dataBody, writeStat } from "../../kit/scripted_servers.ts";
+import { dataBody, writeStat } from "../../kit/memory/scripted_servers.ts";
 import { connectFake } from "../client/session.ts";
 
 test("a cache is not current while its watch is refused, and tries again", async () => {

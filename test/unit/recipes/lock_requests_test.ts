@@ -10,7 +10,7 @@ import { SelfDeadlockError } from "../../../src/recipes/errors.ts";
 import { Mutex } from "../../../src/recipes/mutex.ts";
 import { ReadWriteLock } from "../../../src/recipes/read_write_lock.ts";
 import { failure } from "../../kit/failure.ts";
-import { writeStat } from "../../kit/scripted_servers.ts";
+import { writeStat } from "../../kit/memory/scripted_servers.ts";
 import { connectFake, type FakeSession, reconnect } from "../client/session.ts";
 
 const context = new AsyncLocalStorage();

@@ -4,7 +4,7 @@ import { Client } from "../../../src/client/client.ts";
 import type { ClientOptions } from "../../../src/client/types.ts";
 import { Barrier } from "../../../src/recipes/barrier.ts";
 import { Sessions } from "../../../src/recipes/sessions.ts";
-import { FakeWorld } from "../../kit/scripted_servers.ts";
+import { FakeWorld } from "../../kit/memory/scripted_servers.ts";
 
 function makeWorld(options?: ClientOptions) {
   const warnings: string[] = [];

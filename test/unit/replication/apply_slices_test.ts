@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { createBody } from "../../kit/hub_bench.ts";
-import { LearnerBench } from "../../kit/learner_bench.ts";
+import { createBody } from "../../kit/serving/hub_bench.ts";
+import { LearnerBench } from "../../kit/replication/learner_bench.ts";
 
 test("a follower applies committed txns for 10 ms per event-loop turn, and answers all writes in order", () => {
   const bench = new LearnerBench();

@@ -1,7 +1,14 @@
 import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import { expectFailure } from "../../kit/failure.ts";
-import { bytes, frame, handshake, openStation, portOf, Station } from "../../kit/election_station.ts";
-import { Raw, World } from "../../kit/world.ts";
+import {
+  bytes,
+  frame,
+  handshake,
+  openStation,
+  portOf,
+  Station,
+} from "../../kit/replication/election_station.ts";
+import { Raw, World } from "../../kit/memory/world.ts";
 
 let world = new World();
 afterEach(() => {

@@ -2,8 +2,16 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { encodeHandshake } from "../../../src/protocol/notification.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
-import { bytes, frame, handshake, openStation, portOf, Station, text } from "../../kit/election_station.ts";
-import { Raw, World } from "../../kit/world.ts";
+import {
+  bytes,
+  frame,
+  handshake,
+  openStation,
+  portOf,
+  Station,
+  text,
+} from "../../kit/replication/election_station.ts";
+import { Raw, World } from "../../kit/memory/world.ts";
 
 let world = new World();
 afterEach(() => {

@@ -3,12 +3,12 @@ import { expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { FollowerSync, type FollowerSyncOptions } from "../../../src/replication/learner/follower_sync.ts";
 import type { QuorumLink } from "../../../src/replication/quorum_link.ts";
-import { closeDatabase, emptyDisk, logTxns, openDatabase } from "../../kit/databases.ts";
-import { recoverFrom } from "../../kit/log_files.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
-import { show, txn, zxid, zxids } from "../../kit/zab.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { closeDatabase, emptyDisk, logTxns, openDatabase } from "../../kit/storage/databases.ts";
+import { recoverFrom } from "../../kit/storage/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { PeerGroup, type PeerServer } from "../../kit/replication/peer_group.ts";
+import { show, txn, zxid, zxids } from "../../kit/replication/zab.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const original = emptyDisk();
 for (const txns of ["1.1-1.2", "1.3-1.4", "1.5-1.6"]) {

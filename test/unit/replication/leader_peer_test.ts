@@ -19,11 +19,11 @@ import { containerOwner, noSession } from "../../../src/protocol/session_id.ts";
 import { txnTypeOf, txnZxidOf } from "../../../src/protocol/txn.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import type { LeaderPeer } from "../../../src/replication/leader/leader_peer.ts";
-import { packetsIn, showPacket, zxid } from "../../kit/zab.ts";
-import { MemorySocket } from "../../kit/memory_network.ts";
-import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/peer_group.ts";
-import type { Raw } from "../../kit/world.ts";
-import { pickCases, slowTest } from "../../kit/quick_run.ts";
+import { packetsIn, showPacket, zxid } from "../../kit/replication/zab.ts";
+import { MemorySocket } from "../../kit/memory/memory_network.ts";
+import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/replication/peer_group.ts";
+import type { Raw } from "../../kit/memory/world.ts";
+import { pickCases, slowTest } from "../../kit/runner/quick_run.ts";
 
 async function ensemble(cfg: readonly string[] = []) {
   const group = new PeerGroup(cfg);

@@ -8,7 +8,7 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
+import { type BenchClient, createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
 
 const members = ["initLimit=5", "syncLimit=2", "server.1=h:1:2", "server.2=h:3:4", "server.3=h:5:6"];
 

@@ -4,9 +4,9 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import { PacketType, writePacket } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { LearnerPeer } from "../../../src/replication/learner/learner_peer.ts";
-import { dirs } from "../../kit/log_files.ts";
-import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/peer_group.ts";
-import { packetsIn } from "../../kit/zab.ts";
+import { dirs } from "../../kit/storage/log_files.ts";
+import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/replication/peer_group.ts";
+import { packetsIn } from "../../kit/replication/zab.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 /** Three servers, of which the first leads. */

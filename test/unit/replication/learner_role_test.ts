@@ -6,10 +6,10 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import { LeaderFeature } from "../../../src/protocol/peer_features.ts";
 import { PacketType, type QuorumPacket } from "../../../src/protocol/quorum_packet.ts";
 import { moveMarkCxid } from "../../../src/protocol/session_move.ts";
-import { create, setData } from "../../kit/txns.ts";
-import { show } from "../../kit/zab.ts";
-import { LearnerDesk } from "../../kit/learner_desk.ts";
-import { type BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
+import { create, setData } from "../../kit/storage/txns.ts";
+import { show } from "../../kit/replication/zab.ts";
+import { LearnerDesk } from "../../kit/replication/learner_desk.ts";
+import { type BenchClient, createBody, readBody } from "../../kit/serving/hub_bench.ts";
 
 const session = 0x300000000000001n;
 const other = 0x300000000000002n;

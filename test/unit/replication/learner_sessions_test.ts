@@ -6,8 +6,8 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { checkAndCreateBody, LearnerBench } from "../../kit/learner_bench.ts";
-import { type BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
+import { checkAndCreateBody, LearnerBench } from "../../kit/replication/learner_bench.ts";
+import { type BenchClient, createBody, readBody } from "../../kit/serving/hub_bench.ts";
 
 /** Opens a session at the follower, or takes one up there. */
 function connect(bench: LearnerBench, sessionId = 0n): { client: BenchClient; id: bigint } {

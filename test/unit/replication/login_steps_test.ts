@@ -10,8 +10,8 @@ import {
   type LoginJudge,
   OutgoingLogin,
 } from "../../../src/replication/login_steps.ts";
-import { bytes, text } from "../../kit/election_station.ts";
-import { World } from "../../kit/world.ts";
+import { bytes, text } from "../../kit/replication/election_station.ts";
+import { World } from "../../kit/memory/world.ts";
 
 const packet = (token: string) => encodeQuorumAuth(QuorumAuthStatus.inProgress, bytes(token));
 const inputs = {

@@ -8,12 +8,12 @@ import type { Membership } from "../../../src/quorum/membership.ts";
 import { formatMembership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { MembershipTracker } from "../../../src/replication/membership_tracker.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { load } from "../../kit/load_config.ts";
-import { RecordedLogger } from "../../kit/log_files.ts";
-import { create, entryOf } from "../../kit/txns.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { RecordedLogger } from "../../kit/storage/log_files.ts";
+import { create, entryOf } from "../../kit/storage/txns.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const zooCfg = "/conf/zoo.cfg";
 const lines = (ids: readonly number[], role = "participant") =>

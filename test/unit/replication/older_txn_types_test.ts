@@ -9,15 +9,15 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat } from "../../../src/protocol/stat.ts";
 import { decodeTxnBody, decodeTxnHeader } from "../../../src/protocol/txn.ts";
 import { decodeForwardedRequest } from "../../../src/replication/leader/forwarded_request.ts";
-import { LearnerBench } from "../../kit/learner_bench.ts";
-import { multiResults } from "../../kit/multi_results.ts";
+import { LearnerBench } from "../../kit/replication/learner_bench.ts";
+import { multiResults } from "../../kit/serving/multi_results.ts";
 import {
   createBody,
   createTtlBody,
   multiBody,
   pathAndVersion,
   setDataBody,
-} from "../../kit/request_bodies.ts";
+} from "../../kit/serving/request_bodies.ts";
 import { entryOf, PipelineBench, reapBody } from "../pipeline/pipeline_bench.ts";
 
 type Write = [code: number, write: (body: JuteWriter) => void];

@@ -14,10 +14,10 @@ import type { GssContext } from "../../../src/protocol/sasl/gssapi.ts";
 import { PeerLogins } from "../../../src/replication/peer_logins.ts";
 import type { ServingEnvironment } from "../../../src/server/environment.ts";
 import { MemberNetwork } from "../../../src/server/member/member_network.ts";
-import { emptyDisk } from "../../kit/databases.ts";
-import { bytes, handshake, openStation, portOf, text } from "../../kit/election_station.ts";
-import { makeEnvironment } from "../../kit/server_environment.ts";
-import { Raw, World } from "../../kit/world.ts";
+import { emptyDisk } from "../../kit/storage/databases.ts";
+import { bytes, handshake, openStation, portOf, text } from "../../kit/replication/election_station.ts";
+import { makeEnvironment } from "../../kit/memory/server_environment.ts";
+import { Raw, World } from "../../kit/memory/world.ts";
 
 let world = new World();
 afterEach(() => {

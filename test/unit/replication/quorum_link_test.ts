@@ -5,9 +5,9 @@ import { PacketType, writePacket } from "../../../src/protocol/quorum_packet.ts"
 import { QuorumLink, type TreeSending } from "../../../src/replication/quorum_link.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { TreeSnapshotCursor } from "../../../src/tree/tree_snapshot.ts";
-import { create, entryOf, makeTree } from "../../kit/txns.ts";
-import { packetsIn, showPacket, zxid } from "../../kit/zab.ts";
-import { FakeHub, FakeOwner, FakeSocket, openLink } from "../../kit/fake_link.ts";
+import { create, entryOf, makeTree } from "../../kit/storage/txns.ts";
+import { packetsIn, showPacket, zxid } from "../../kit/replication/zab.ts";
+import { FakeHub, FakeOwner, FakeSocket, openLink } from "../../kit/replication/fake_link.ts";
 
 const packetBytes = (type: PacketType, at: string, data: Uint8Array | null = null) => {
   const out = new JuteWriter();

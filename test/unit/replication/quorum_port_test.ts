@@ -5,8 +5,8 @@ import { learnerProtocolVersion, PacketType, writeLearnerInfo } from "../../../s
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { QuorumPort } from "../../../src/replication/leader/quorum_port.ts";
 import { expectFailure } from "../../kit/failure.ts";
-import { FakeHub } from "../../kit/fake_link.ts";
-import { World } from "../../kit/world.ts";
+import { FakeHub } from "../../kit/replication/fake_link.ts";
+import { World } from "../../kit/memory/world.ts";
 
 const port = 2888;
 

@@ -4,9 +4,9 @@
  */
 import { expect } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { emptyDisk } from "../../kit/databases.ts";
-import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { emptyDisk } from "../../kit/storage/databases.ts";
+import { PeerGroup, type PeerServer } from "../../kit/replication/peer_group.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** `SYNC_SEEDS=10000` runs more of them, `SYNC_SEED=7` begins with another one. */
 const seeds = Number(process.env.SYNC_SEEDS ?? 40);

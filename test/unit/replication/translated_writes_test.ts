@@ -6,9 +6,9 @@ import { openAcl, Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat, type Stat, statBytes } from "../../../src/protocol/stat.ts";
-import type { BenchClient } from "../../kit/hub_bench.ts";
-import { multiResults } from "../../kit/multi_results.ts";
-import { pathsIn } from "../../kit/pipeline.ts";
+import type { BenchClient } from "../../kit/serving/hub_bench.ts";
+import { multiResults } from "../../kit/serving/multi_results.ts";
+import { pathsIn } from "../../kit/serving/pipeline.ts";
 import {
   createBody,
   encodeCheckStat,
@@ -16,9 +16,9 @@ import {
   pathAndVersion,
   readBody,
   setDataBody,
-} from "../../kit/request_bodies.ts";
-import { leaderBench, LearnerBench } from "../../kit/learner_bench.ts";
-import { countCases } from "../../kit/quick_run.ts";
+} from "../../kit/serving/request_bodies.ts";
+import { leaderBench, LearnerBench } from "../../kit/replication/learner_bench.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 type Request = [code: number, write: (body: JuteWriter) => void];
 

@@ -1,8 +1,8 @@
 import { expect, spyOn, test } from "bun:test";
 import { ignoringEvents } from "../../../src/base/network.ts";
 import { ClientPorts } from "../../../src/server/client_ports.ts";
-import { load } from "../../kit/load_config.ts";
-import { MemoryNetwork } from "../../kit/memory_network.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { MemoryNetwork } from "../../kit/memory/memory_network.ts";
 
 test.each([
   ["", ["2181 none"]],

@@ -3,10 +3,10 @@ import { expect, test } from "bun:test";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import { MembershipTracker } from "../../../src/replication/membership_tracker.ts";
 import { MemberElection, type MemberElectionHost } from "../../../src/server/member/member_election.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { emptyDisk, openDatabase } from "../../kit/databases.ts";
-import { load } from "../../kit/load_config.ts";
-import { World } from "../../kit/world.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { emptyDisk, openDatabase } from "../../kit/storage/databases.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { World } from "../../kit/memory/world.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 const host: MemberElectionHost = {

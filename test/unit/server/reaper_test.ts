@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { Reaper } from "../../../src/server/periodic/reaper.ts";
 import { DataTree } from "../../../src/tree/data_tree.ts";
-import { makeTree } from "../../kit/pipeline.ts";
+import { makeTree } from "../../kit/serving/pipeline.ts";
 import { encodeTxnBody, encodeTxnHeader, type TxnBody } from "../../../src/protocol/txn.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { openAcl } from "../../../src/protocol/acl.ts";

@@ -2,11 +2,11 @@
 import { expect, spyOn, test } from "bun:test";
 import { startServer } from "../../../src/server/server.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
-import { load } from "../../kit/load_config.ts";
-import { entryFor, join, record } from "../../kit/log_files.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { environmentWithDisk, stopOn } from "../../kit/server_environment.ts";
-import { viewOf } from "../../kit/status.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { entryFor, join, record } from "../../kit/storage/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { environmentWithDisk, stopOn } from "../../kit/memory/server_environment.ts";
+import { viewOf } from "../../kit/serving/status.ts";
 import { until } from "../../kit/wait.ts";
 
 const start = (disk: MemoryDisk) =>

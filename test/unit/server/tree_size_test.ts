@@ -2,9 +2,9 @@ import { expect, test } from "bun:test";
 import { cgroupMemoryLimit, findMemoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { TreeSize } from "../../../src/server/tree_size.ts";
 import { stepZnodes } from "../../../src/tree/subtree_search.ts";
-import { RecordedLogger } from "../../kit/log_files.ts";
-import { Applier, create, makeTree, remove } from "../../kit/txns.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { RecordedLogger } from "../../kit/storage/log_files.ts";
+import { Applier, create, makeTree, remove } from "../../kit/storage/txns.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** /small has most znodes, and /apps/leak most bytes. */
 function treeOf(smallCount: number): Applier {

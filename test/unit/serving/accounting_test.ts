@@ -2,9 +2,9 @@
 import { expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { frame } from "../../kit/frame.ts";
-import { createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
-import { setBody, SmallServer, times } from "../../kit/small_server.ts";
+import { frame } from "../../kit/serving/frame.ts";
+import { createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
+import { setBody, SmallServer, times } from "../../kit/serving/small_server.ts";
 
 test("a read behind a write counts as memory of requests until it is answered", () => {
   const bench = new HubBench();

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { Random } from "../../differential/random.ts";
 import { brokenBody, fuzzRoot, requestTypes, soundBody } from "../../fuzz/client_cases.ts";
-import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
+import { type BenchClient, createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
 import { opcode } from "../../wire/codes.ts";
 import { requestFrame } from "../../wire/frames.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 const seeds = countCases(40);
 const requestsEach = 150;

@@ -2,8 +2,8 @@ import { describe, expect, spyOn, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
-import { type BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
-import { setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
+import { type BenchClient, createBody, readBody } from "../../kit/serving/hub_bench.ts";
+import { setBody, SmallServer, times, xidsOf } from "../../kit/serving/small_server.ts";
 
 const isExpired = (server: SmallServer, client: BenchClient) => server.connectionOf(client).session!.closing;
 

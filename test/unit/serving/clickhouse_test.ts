@@ -12,7 +12,7 @@ import {
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { decodeStat, emptyStat } from "../../../src/protocol/stat.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
-import { type BenchClient, HubBench } from "../../kit/hub_bench.ts";
+import { type BenchClient, HubBench } from "../../kit/serving/hub_bench.ts";
 import {
   createBody,
   multiBody,
@@ -20,7 +20,7 @@ import {
   readBody,
   setAclBody,
   setDataBody,
-} from "../../kit/request_bodies.ts";
+} from "../../kit/serving/request_bodies.ts";
 
 type Body = (body: JuteWriter) => void;
 

@@ -10,10 +10,10 @@ import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { limits } from "../../../src/base/limits.ts";
 import { QuorumLink } from "../../../src/replication/quorum_link.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { FakeSocket } from "../../kit/fake_link.ts";
-import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
-import { frame } from "../../kit/frame.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { FakeSocket } from "../../kit/replication/fake_link.ts";
+import { type BenchClient, createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
+import { frame } from "../../kit/serving/frame.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const connectAnswer = (payload: Uint8Array) => decodeConnectResponse(new JuteReader(payload));
 

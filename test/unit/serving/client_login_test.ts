@@ -14,11 +14,11 @@ import { clientRealm, DigestClient } from "../../../src/protocol/sasl/digest_md5
 import type { GssContext } from "../../../src/protocol/sasl/gssapi.ts";
 import { makeAuthProviders } from "../../../src/server/auth_providers.ts";
 import type { Connection } from "../../../src/serving/connection.ts";
-import { emptyDisk } from "../../kit/databases.ts";
-import { createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
-import { load } from "../../kit/load_config.ts";
-import { authBody } from "../../kit/request_bodies.ts";
-import { environmentWithDisk } from "../../kit/server_environment.ts";
+import { emptyDisk } from "../../kit/storage/databases.ts";
+import { createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { authBody } from "../../kit/serving/request_bodies.ts";
+import { environmentWithDisk } from "../../kit/memory/server_environment.ts";
 
 const { ok, authFailed, noAuth, marshallingError, sessionClosedRequireSaslAuth: loginRequired } = ErrorCode;
 const files = {

@@ -6,10 +6,10 @@ import { statBytes } from "../../../src/protocol/stat.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import type { WaitReason } from "../../../src/serving/back_pressure.ts";
 import type { Connection } from "../../../src/serving/connection.ts";
-import { frame } from "../../kit/frame.ts";
-import { BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
-import { slowTest } from "../../kit/quick_run.ts";
-import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
+import { frame } from "../../kit/serving/frame.ts";
+import { BenchClient, createBody, readBody } from "../../kit/serving/hub_bench.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
+import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/serving/small_server.ts";
 
 /** @returns The error of a read that sets a watch. */
 function watch(server: SmallServer, client: BenchClient, path: string): number {

@@ -1,7 +1,7 @@
 /** A client behind a slow link must learn of a close before its session can end. */
 import { expect, test } from "bun:test";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { HubBench } from "../../kit/hub_bench.ts";
+import { HubBench } from "../../kit/serving/hub_bench.ts";
 
 const members = ["initLimit=5", "syncLimit=20", "server.1=h:1:2", "server.2=h:3:4", "server.3=h:5:6"];
 /** The session timeout is 10 s. */

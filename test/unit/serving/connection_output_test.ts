@@ -2,8 +2,8 @@
 import { expect, spyOn, test } from "bun:test";
 import type { Socket } from "../../../src/base/network.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
-import { setDataBody } from "../../kit/request_bodies.ts";
+import { type BenchClient, createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
+import { setDataBody } from "../../kit/serving/request_bodies.ts";
 
 const read = (client: BenchClient, path: string) => client.request(1, OpCode.getData, readBody(path, true));
 const set = (client: BenchClient, path: string, data = "new") =>

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { Connection } from "../../../src/serving/connection.ts";
 import { ConnectionTable } from "../../../src/serving/connection_table.ts";
-import { load } from "../../kit/load_config.ts";
+import { load } from "../../kit/config/load_config.ts";
 
 test.each([["maxCnxns", true], ["maxClientCnxns", false]])(
   "%s=2 refuses a third connection, and one from another address: %p",

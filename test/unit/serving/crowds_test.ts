@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
-import { frame } from "../../kit/frame.ts";
-import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
+import { frame } from "../../kit/serving/frame.ts";
+import { type BenchClient, createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
 
 /** Sessions that watch these paths, which do not exist yet. */
 function watchers(bench: HubBench, count: number, paths: readonly string[]): BenchClient[] {

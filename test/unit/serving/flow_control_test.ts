@@ -2,8 +2,8 @@ import { describe, expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
-import { frame } from "../../kit/frame.ts";
+import { type BenchClient, createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
+import { frame } from "../../kit/serving/frame.ts";
 
 /** Requests that came together, as one chunk of bytes. */
 function requests(count: number, code: number, write: ReturnType<typeof readBody>): Uint8Array {

@@ -4,9 +4,9 @@ import type { JuteWriter } from "../../../src/jute/writer.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { PacketType } from "../../../src/protocol/quorum_packet.ts";
-import { createBody, readBody } from "../../kit/hub_bench.ts";
-import { create } from "../../kit/txns.ts";
-import { LearnerDesk } from "../../kit/learner_desk.ts";
+import { createBody, readBody } from "../../kit/serving/hub_bench.ts";
+import { create } from "../../kit/storage/txns.ts";
+import { LearnerDesk } from "../../kit/replication/learner_desk.ts";
 
 const session = 0x300000000000001n;
 

@@ -7,8 +7,8 @@ import { findOp } from "../../../src/pipeline/op_table.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
-import { SmallServer, xidsOf } from "../../kit/small_server.ts";
+import { createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
+import { SmallServer, xidsOf } from "../../kit/serving/small_server.ts";
 
 /** @returns A leader of three servers with one client. Its followers answer nothing from then on. */
 function leadSilentFollowers() {

@@ -5,7 +5,7 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat, emptyStat, type Stat } from "../../../src/protocol/stat.ts";
 import { listAuditedChanges } from "../../../src/serving/audit.ts";
-import { type BenchClient, HubBench } from "../../kit/hub_bench.ts";
+import { type BenchClient, HubBench } from "../../kit/serving/hub_bench.ts";
 import {
   createBody,
   encodeCheckStat,
@@ -13,7 +13,7 @@ import {
   pathAndVersion,
   readBody,
   setAclBody,
-} from "../../kit/request_bodies.ts";
+} from "../../kit/serving/request_bodies.ts";
 
 type Body = (body: JuteWriter) => void;
 

@@ -10,8 +10,8 @@ import { findOp } from "../../../src/pipeline/op_table.ts";
 import type { WriteOp } from "../../../src/pipeline/op.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { checkAndCreateBody, leaderBench, LearnerBench } from "../../kit/learner_bench.ts";
-import { type BenchClient, createBody, type HubBench, readBody } from "../../kit/hub_bench.ts";
+import { checkAndCreateBody, leaderBench, LearnerBench } from "../../kit/replication/learner_bench.ts";
+import { type BenchClient, createBody, type HubBench, readBody } from "../../kit/serving/hub_bench.ts";
 
 const local = ["localSessionsEnabled=true"];
 const upgradable = [...local, "localSessionsUpgradingEnabled=true"];

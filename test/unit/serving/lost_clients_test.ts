@@ -4,8 +4,8 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
-import { HubBench } from "../../kit/hub_bench.ts";
-import { authBody, createBody } from "../../kit/request_bodies.ts";
+import { HubBench } from "../../kit/serving/hub_bench.ts";
+import { authBody, createBody } from "../../kit/serving/request_bodies.ts";
 
 const message = "Connection ended without closeSession";
 

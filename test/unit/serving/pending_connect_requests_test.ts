@@ -2,8 +2,8 @@ import { describe, expect, test } from "bun:test";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { decodeConnectResponse } from "../../../src/protocol/connect.ts";
 import { ReadOnlyRole } from "../../../src/serving/read_only_role.ts";
-import type { BenchClient, HubBench } from "../../kit/hub_bench.ts";
-import { leaderBench } from "../../kit/learner_bench.ts";
+import type { BenchClient, HubBench } from "../../kit/serving/hub_bench.ts";
+import { leaderBench } from "../../kit/replication/learner_bench.ts";
 
 /** A server that has just lost its role. */
 function electing(): HubBench {

@@ -10,11 +10,11 @@ import { expect, test } from "bun:test";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import type { ClientHub } from "../../../src/serving/client_hub.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { Chance } from "../../kit/chance.ts";
-import { BenchClient, HubBench } from "../../kit/hub_bench.ts";
-import { PeerGroup } from "../../kit/peer_group.ts";
-import { describeZnodes } from "../../kit/pipeline.ts";
-import { countCases, pickCases } from "../../kit/quick_run.ts";
+import { Chance } from "../../kit/memory/chance.ts";
+import { BenchClient, HubBench } from "../../kit/serving/hub_bench.ts";
+import { PeerGroup } from "../../kit/replication/peer_group.ts";
+import { describeZnodes } from "../../kit/serving/pipeline.ts";
+import { countCases, pickCases } from "../../kit/runner/quick_run.ts";
 import { bodies, requestFrame } from "../../wire/frames.ts";
 import { RandomRequests, type Request } from "./random_requests.ts";
 

@@ -8,9 +8,9 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { Stat } from "../../../src/protocol/stat.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import type { Chance } from "../../kit/chance.ts";
-import { readStat } from "../../kit/pipeline.ts";
-import { anyStat, encodeCheckStat } from "../../kit/request_bodies.ts";
+import type { Chance } from "../../kit/memory/chance.ts";
+import { readStat } from "../../kit/serving/pipeline.ts";
+import { anyStat, encodeCheckStat } from "../../kit/serving/request_bodies.ts";
 import { type Acl, bodies, concat, openAcl } from "../../wire/frames.ts";
 
 export interface Request {

@@ -5,8 +5,8 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { ReadOnlyRole } from "../../../src/serving/read_only_role.ts";
-import { leaderBench } from "../../kit/learner_bench.ts";
-import { type BenchClient, createBody, type HubBench, readBody } from "../../kit/hub_bench.ts";
+import { leaderBench } from "../../kit/replication/learner_bench.ts";
+import { type BenchClient, createBody, type HubBench, readBody } from "../../kit/serving/hub_bench.ts";
 
 /** A server with `/a`, made by a session that is still open, which has lost its quorum. */
 function partitioned(settings: readonly string[] = []): { bench: HubBench; global: bigint } {

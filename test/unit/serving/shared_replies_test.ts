@@ -3,9 +3,9 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { writeMultiEnd, writeMultiHeader } from "../../../src/protocol/multi_header.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { statBytes } from "../../../src/protocol/stat.ts";
-import { type BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
-import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { type BenchClient, createBody, readBody } from "../../kit/serving/hub_bench.ts";
+import { mebibyte, setBody, SmallServer, times, xidsOf } from "../../kit/serving/small_server.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** The pooled buffer for 100 kB. */
 const copyBytes = 128 * 1024;

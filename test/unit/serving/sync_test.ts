@@ -2,8 +2,8 @@ import { expect, test } from "bun:test";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { LoggedEntry } from "../../../src/consensus/committed_log.ts";
-import { LearnerBench } from "../../kit/learner_bench.ts";
-import { createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
+import { LearnerBench } from "../../kit/replication/learner_bench.ts";
+import { createBody, HubBench, readBody } from "../../kit/serving/hub_bench.ts";
 
 const members = ["initLimit=5", "syncLimit=2", "server.1=h:1:2", "server.2=h:3:4", "server.3=h:5:6"];
 

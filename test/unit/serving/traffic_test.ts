@@ -5,7 +5,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { Perms } from "../../../src/protocol/acl.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { maskNumbers, mergeRows } from "../../../src/serving/traffic_rows.ts";
-import { type BenchClient, HubBench } from "../../kit/hub_bench.ts";
+import { type BenchClient, HubBench } from "../../kit/serving/hub_bench.ts";
 import {
   authBody,
   createBody,
@@ -13,7 +13,7 @@ import {
   pathAndVersion,
   readBody,
   setDataBody,
-} from "../../kit/request_bodies.ts";
+} from "../../kit/serving/request_bodies.ts";
 
 const ask = (bench: HubBench): TrafficStatus => JSON.parse(bench.ask("traf"))[0];
 

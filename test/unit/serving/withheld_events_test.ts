@@ -9,8 +9,8 @@ import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { clientRealm, DigestClient } from "../../../src/protocol/sasl/digest_md5.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import { WithheldEvents } from "../../../src/watch/withheld_events.ts";
-import { type BenchClient, createBody, HubBench, type Sent } from "../../kit/hub_bench.ts";
-import { authBody } from "../../kit/request_bodies.ts";
+import { type BenchClient, createBody, HubBench, type Sent } from "../../kit/serving/hub_bench.ts";
+import { authBody } from "../../kit/serving/request_bodies.ts";
 
 const passwords = { ada: "secret" };
 

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { type ClientRequest, makeInternalSync } from "../../../src/serving/client_request.ts";
 import { WriteBodies } from "../../../src/serving/write_bodies.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 function keep(bodies: WriteBodies, bytes: number, fill: number): ClientRequest {
   const request = makeInternalSync();

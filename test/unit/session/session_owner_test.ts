@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { HubBench } from "../../kit/hub_bench.ts";
+import { HubBench } from "../../kit/serving/hub_bench.ts";
 
 test("a session moves away from a learner with a negative id", () => {
   const bench = new HubBench();

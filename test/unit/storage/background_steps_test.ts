@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { BackgroundSteps } from "../../../src/storage/log/background_steps.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
+import { ManualClock } from "../../kit/memory/manual_clock.ts";
 
 function bench() {
   const clock = new ManualClock();

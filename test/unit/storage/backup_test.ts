@@ -8,9 +8,9 @@ import type { SnapshotSummary } from "../../../src/storage/snapshots/snapshot_ch
 import type { Compression } from "../../../src/storage/file_names.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { Applier, create, dump, makeTree, setData } from "../../kit/txns.ts";
-import { dirs, entryFor, logFile, recoverFrom, writeSnapshotNow } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { Applier, create, dump, makeTree, setData } from "../../kit/storage/txns.ts";
+import { dirs, entryFor, logFile, recoverFrom, writeSnapshotNow } from "../../kit/storage/log_files.ts";
 
 function snapshotOptions(disk: MemoryDisk, tree: DataTree, compression: Compression = "none") {
   const packer = packerFor(compression);

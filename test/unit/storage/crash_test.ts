@@ -23,12 +23,12 @@ import type { SnapshotPacker } from "../../../src/storage/snapshots/snapshot_fil
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { type CrashLoss, MemoryDisk } from "../../kit/memory_disk.ts";
-import { makeTree, ownerRules, pick } from "../../kit/txns.ts";
+import { type CrashLoss, MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { makeTree, ownerRules, pick } from "../../kit/storage/txns.ts";
 import { entryOf } from "../pipeline/pipeline_bench.ts";
-import { dirs, openLog, recoverFrom, rollPolicy, writeSnapshotNow } from "../../kit/log_files.ts";
+import { dirs, openLog, recoverFrom, rollPolicy, writeSnapshotNow } from "../../kit/storage/log_files.ts";
 import { DiskQueue, runNow } from "../../../src/storage/disk_work.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** More of them by `CRASH_SEEDS=1000`. */
 const seeds = Array.from({ length: Number(process.env.CRASH_SEEDS ?? 12) }, (_, index) => index + 1);

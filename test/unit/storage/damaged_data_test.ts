@@ -11,12 +11,19 @@ import { formatEpochFile } from "../../../src/storage/recovery/epoch_files.ts";
 import { computeFingerprint, readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
 import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
-import { load } from "../../kit/load_config.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { create, entryOf, makeTree } from "../../kit/txns.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
-import { closeDatabase, emptyDisk, logTxns, openDatabase, saveEpoch, truncate } from "../../kit/databases.ts";
-import { dirs, join, pathFor, record, recoverFrom, writeSnapshotNow } from "../../kit/log_files.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { create, entryOf, makeTree } from "../../kit/storage/txns.ts";
+import { ManualClock } from "../../kit/memory/manual_clock.ts";
+import {
+  closeDatabase,
+  emptyDisk,
+  logTxns,
+  openDatabase,
+  saveEpoch,
+  truncate,
+} from "../../kit/storage/databases.ts";
+import { dirs, join, pathFor, record, recoverFrom, writeSnapshotNow } from "../../kit/storage/log_files.ts";
 
 const epochs = [[1, 2, 3], [1, 2, 3, 4]].map((counters, at) =>
   counters.map((counter) => makeZxid(at + 1, counter))

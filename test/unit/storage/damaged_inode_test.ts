@@ -15,11 +15,11 @@ import {
   openDatabase,
   saveEpoch,
   treeOf,
-} from "../../kit/databases.ts";
-import { dirs, namesIn, writeSnapshotNow } from "../../kit/log_files.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { makeTree, utf8 } from "../../kit/txns.ts";
-import { pickCases } from "../../kit/quick_run.ts";
+} from "../../kit/storage/databases.ts";
+import { dirs, namesIn, writeSnapshotNow } from "../../kit/storage/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { makeTree, utf8 } from "../../kit/storage/txns.ts";
+import { pickCases } from "../../kit/runner/quick_run.ts";
 
 const pathOf = (name: string) => `${dirs.snapshots}/${name}`;
 const zxidsUpTo = (last: number) => Array.from({ length: last }, (_, at) => makeZxid(1, at + 1));

@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
 import { type DataDirsOptions, openDataDirs } from "../../../src/storage/data_dirs.ts";
 import { DataDirectoryError } from "../../../src/storage/errors.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 
 const open = (disk: MemoryDisk, options: Partial<DataDirsOptions> = {}) =>
   openDataDirs({ disk, dataDir: "/srv/data", dataLogDir: "/srv/data", create: true, ...options });

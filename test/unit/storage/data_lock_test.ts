@@ -8,7 +8,7 @@ import {
   type SystemLock,
 } from "../../../src/storage/data_lock.ts";
 import { DataDirectoryError } from "../../../src/storage/errors.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 
 const lockPath = "/data/.zoon.lock";
 

@@ -15,8 +15,8 @@ import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { TreeSnapshotCursor, TreeSnapshotLoader } from "../../../src/tree/tree_snapshot.ts";
 import { planSync } from "../../../src/consensus/sync_plan.ts";
-import { stillClock } from "../../kit/manual_clock.ts";
-import { type CrashLoss, MemoryDisk } from "../../kit/memory_disk.ts";
+import { stillClock } from "../../kit/memory/manual_clock.ts";
+import { type CrashLoss, MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import {
   dirs,
   join,
@@ -25,9 +25,9 @@ import {
   RecordedLogger,
   recoverFrom,
   writeSnapshotNow,
-} from "../../kit/log_files.ts";
-import { makeTree } from "../../kit/txns.ts";
-import { packetsIn, show, showPacket, txn, zxid, zxids } from "../../kit/zab.ts";
+} from "../../kit/storage/log_files.ts";
+import { makeTree } from "../../kit/storage/txns.ts";
+import { packetsIn, show, showPacket, txn, zxid, zxids } from "../../kit/replication/zab.ts";
 import {
   appendDurably,
   closeDatabase,
@@ -40,10 +40,10 @@ import {
   saveEpoch,
   treeOf,
   truncate,
-} from "../../kit/databases.ts";
+} from "../../kit/storage/databases.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 import { writeAtomically } from "../../../src/storage/small_files.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** A snapshot file of a tree with these txns. */
 function putSnapshot(disk: MemoryDisk, zxids: readonly Zxid[]): void {

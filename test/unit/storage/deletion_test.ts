@@ -4,9 +4,9 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
 import { findLastDeletion } from "../../../cli/lib/server_data/look_back/deletion.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { create, entryOf, remove, setData } from "../../kit/txns.ts";
-import { dirs, join, record } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { create, entryOf, remove, setData } from "../../kit/storage/txns.ts";
+import { dirs, join, record } from "../../kit/storage/log_files.ts";
 
 const set = (path: string) => setData(path, null, 1);
 

@@ -6,9 +6,9 @@ import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { formatMembership, type Membership } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { DynamicConfig } from "../../../src/storage/dynamic_config.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const zooCfg = "/etc/zk/zoo.cfg";
 const servers = "server.1=a:2888:3888;2181\nserver.2=b:2888:3888;2181\nserver.3=c:2888:3888;2181\n";

@@ -8,7 +8,7 @@ import { seededRandom } from "../../../src/base/random.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { raiseEpochs, readEpoch, writeEpoch } from "../../../src/storage/recovery/epoch_files.ts";
 import { removeIfExists } from "../../../src/storage/small_files.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 const directory = "/v2";

@@ -5,9 +5,9 @@ import { runNow } from "../../../src/storage/disk_work.ts";
 import type { LogStep } from "../../../src/storage/log/server_log.ts";
 import { type EpochName, readEpoch, writeEpoch } from "../../../src/storage/recovery/epoch_files.ts";
 import { EpochRecord } from "../../../src/storage/recovery/epoch_record.ts";
-import { dirs } from "../../kit/log_files.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { show, zxid } from "../../kit/zab.ts";
+import { dirs } from "../../kit/storage/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { show, zxid } from "../../kit/replication/zab.ts";
 
 /** A server in epoch 3, whose `currentEpoch` names txn 3.5. The test plays its log. */
 class Server {

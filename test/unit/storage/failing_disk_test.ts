@@ -7,7 +7,7 @@ import { purgeFiles } from "../../../src/storage/snapshots/purge.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import {
   append,
   dirs,
@@ -19,9 +19,9 @@ import {
   recoverFrom,
   rollPolicy,
   writeSnapshotNow,
-} from "../../kit/log_files.ts";
+} from "../../kit/storage/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** A server's storage in small: it logs, applies what is durable, takes snapshots, purges. */
 class Storage {

@@ -11,7 +11,7 @@ import {
   snapshotName,
 } from "../../../src/storage/file_names.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 
 test("names have the zxid in lowercase hexadecimal without padding, then the compression", () => {
   expect(logName(0xab)).toBe("log.ab");

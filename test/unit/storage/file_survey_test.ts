@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { FileSurvey } from "../../../src/storage/file_survey.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 
 test("the figures follow the files within a second after a txn, and within ten on an idle server", () => {
   const disk = new MemoryDisk();

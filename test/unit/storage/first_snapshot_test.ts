@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { startServer } from "../../../src/server/server.ts";
 import { expectFailure } from "../../kit/failure.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { load } from "../../kit/load_config.ts";
-import { environmentWithDisk } from "../../kit/server_environment.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { environmentWithDisk } from "../../kit/memory/server_environment.ts";
 
 /** Apache's servers show of /zookeeper/config what the snapshot holds that they begin with. */
 test("the first snapshot that a member of an ensemble writes holds the membership", async () => {

@@ -2,9 +2,9 @@
 import { expect, test } from "bun:test";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
 import { FsyncPacer } from "../../../src/storage/log/fsync_pacer.ts";
-import { dirs, entryFor, openLog, readZxids, RecordedEffects } from "../../kit/log_files.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { dirs, entryFor, openLog, readZxids, RecordedEffects } from "../../kit/storage/log_files.ts";
+import { ManualClock } from "../../kit/memory/manual_clock.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 
 /** A pacer and its log. Fsyncs and event-loop turns end when the test says so. */
 function bench(config = { flushDelayMs: 0, batchTxnsMax: 1000 }) {

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { FsyncTimer } from "../../../src/storage/fsync_timer.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 
 /** An fsync in /data is in flight. */
 function fsyncing() {

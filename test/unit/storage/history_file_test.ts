@@ -7,8 +7,8 @@ import {
   readHistoryFiles,
   type StoredHistory,
 } from "../../../src/storage/recovery/history_file.ts";
-import { dataOf, zxidOf } from "../../kit/histories.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { dataOf, zxidOf } from "../../kit/replication/histories.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 const path = "/v2/.zoon.epochs";

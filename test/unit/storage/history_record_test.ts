@@ -5,11 +5,11 @@ import { readHistoryFiles, writeHistory } from "../../../src/storage/recovery/hi
 import { HistoryRecord } from "../../../src/storage/recovery/history_record.ts";
 import { readSmallFiles } from "../../../src/storage/recovery/inspect.ts";
 import { judgeHistory } from "../../../src/storage/recovery/verdict.ts";
-import { emptyDisk } from "../../kit/databases.ts";
-import { load } from "../../kit/load_config.ts";
-import { dirs } from "../../kit/log_files.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
-import { show, zxid } from "../../kit/zab.ts";
+import { emptyDisk } from "../../kit/storage/databases.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { dirs } from "../../kit/storage/log_files.ts";
+import { ManualClock } from "../../kit/memory/manual_clock.ts";
+import { show, zxid } from "../../kit/replication/zab.ts";
 
 const { config } = load({ cfg: "dataDir=/data\nclientPort=2181" });
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { readChanges } from "../../../cli/lib/server_data/look_back/history.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { dirs, logFile, pathFor } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { dirs, logFile, pathFor } from "../../kit/storage/log_files.ts";
 
 test("a search tells where the logs begin, and where txns are missing", () => {
   const disk = new MemoryDisk();

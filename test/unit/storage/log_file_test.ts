@@ -2,8 +2,8 @@
 import { expect, test } from "bun:test";
 import { DiskError } from "../../../src/base/disk.ts";
 import { createLog, LogFile } from "../../../src/storage/log/log_file.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { logFile } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { logFile } from "../../kit/storage/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 const preallocBytes = 4 * 1024 * 1024;

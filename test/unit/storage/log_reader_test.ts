@@ -9,8 +9,8 @@ import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { CorruptLogError } from "../../../src/storage/errors.ts";
 import { listLogsFrom, LogReader, sumLogBytesFrom } from "../../../src/storage/log/log_reader.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { entryOf } from "../../kit/txns.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { entryOf } from "../../kit/storage/txns.ts";
 import {
   append,
   closeLog,
@@ -23,7 +23,7 @@ import {
   record,
   RecordedEffects,
   RecordedLogger,
-} from "../../kit/log_files.ts";
+} from "../../kit/storage/log_files.ts";
 
 function diskWith(files: Readonly<Record<string, Uint8Array | Readonly<Uint8Array>>>): MemoryDisk {
   const disk = new MemoryDisk();

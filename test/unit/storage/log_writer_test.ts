@@ -8,8 +8,8 @@ import { seededRandom } from "../../../src/base/random.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { LogWriter, LogWriterOptions } from "../../../src/storage/log/log_writer.ts";
 import { computePaddedLogBytes } from "../../../src/storage/log/txn_log_format.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { entryOf } from "../../kit/txns.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { entryOf } from "../../kit/storage/txns.ts";
 import {
   append,
   closeLog,
@@ -21,8 +21,8 @@ import {
   readZxids,
   RecordedEffects,
   rollPolicy,
-} from "../../kit/log_files.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+} from "../../kit/storage/log_files.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 function setUp(): { disk: MemoryDisk; effects: RecordedEffects } {
   const disk = new MemoryDisk();

@@ -12,10 +12,10 @@ import { encodeTrailerParts, SnapshotBytes } from "../../../src/storage/snapshot
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { dirs, join, record, recoverFrom } from "../../kit/log_files.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { create, dump, entryOf, makeTree, setData } from "../../kit/txns.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { dirs, join, record, recoverFrom } from "../../kit/storage/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { create, dump, entryOf, makeTree, setData } from "../../kit/storage/txns.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 /** A server's disk: a snapshot that was written while its tree changed, and the log behind it. */
 class Server {

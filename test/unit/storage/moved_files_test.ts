@@ -9,7 +9,7 @@ import {
   removeOldFile,
 } from "../../../src/storage/recovery/moved_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
 
 const memory = "/dev/shm";
 const scratch = makeTempDir();

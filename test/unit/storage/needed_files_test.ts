@@ -16,10 +16,10 @@ import {
   type OpenDatabase,
   openDatabase,
   saveEpoch,
-} from "../../kit/databases.ts";
-import { dirs, logFile, namesIn, recoverFrom } from "../../kit/log_files.ts";
-import { stillClock } from "../../kit/manual_clock.ts";
-import { show, txn, zxid, zxids } from "../../kit/zab.ts";
+} from "../../kit/storage/databases.ts";
+import { dirs, logFile, namesIn, recoverFrom } from "../../kit/storage/log_files.ts";
+import { stillClock } from "../../kit/memory/manual_clock.ts";
+import { show, txn, zxid, zxids } from "../../kit/replication/zab.ts";
 
 /** A member's database that serves, with the snapshot `snapshot.0`. */
 class Server {

@@ -10,8 +10,8 @@ import { type ByteSource, joinBlocks } from "../../../src/storage/byte_source.ts
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { gunzip } from "../../../src/storage/snapshots/gunzip.ts";
 import { unsnappy } from "../../../src/storage/snapshots/unsnappy.ts";
-import { join } from "../../kit/log_files.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { join } from "../../kit/storage/log_files.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 /** Hands out at most `pieceBytes` at a time. */
 function sourceOf(bytes: Uint8Array, pieceBytes = Infinity): ByteSource {

@@ -10,9 +10,17 @@ import { MissingTxnsError } from "../../../src/storage/errors.ts";
 import { logName } from "../../../src/storage/file_names.ts";
 import { logHeader, zxidBeforeOffset } from "../../../src/storage/log/txn_log_format.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { create, entryOf, makeTree } from "../../kit/txns.ts";
-import { dirs, entryFor, join, logFile, pathFor, record, writeSnapshotNow } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { create, entryOf, makeTree } from "../../kit/storage/txns.ts";
+import {
+  dirs,
+  entryFor,
+  join,
+  logFile,
+  pathFor,
+  record,
+  writeSnapshotNow,
+} from "../../kit/storage/log_files.ts";
 
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 

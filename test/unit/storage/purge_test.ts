@@ -10,8 +10,8 @@ import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { findPurgeableFiles, purgeFiles } from "../../../src/storage/snapshots/purge.ts";
 import { makeOldFilesDirName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
 import { prepareDataDirectory } from "../../../src/storage/recovery/prepare.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { dirs, logFile, namesIn } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { dirs, logFile, namesIn } from "../../kit/storage/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 const whole = Uint8Array.of(...new Uint8Array(20), 0, 0, 0, 1, 0x2f);

@@ -1,7 +1,7 @@
 import { expect } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { runLater } from "../../../src/storage/disk_work.ts";
-import { emptyDisk, finish, openDatabase } from "../../kit/databases.ts";
+import { emptyDisk, finish, openDatabase } from "../../kit/storage/databases.ts";
 
 slowTest(
   "a leader's tree does not count as durable after a failed fsync, although the next one succeeds",

@@ -12,9 +12,9 @@ import { inspect } from "../../../src/storage/recovery/inspect.ts";
 import { findOrphanedSessions } from "../../../src/storage/recovery/recovery.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { closeDatabase, openDatabase } from "../../kit/databases.ts";
-import { create, entryOf, makeTree, utf8 } from "../../kit/txns.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { closeDatabase, openDatabase } from "../../kit/storage/databases.ts";
+import { create, entryOf, makeTree, utf8 } from "../../kit/storage/txns.ts";
 import {
   dirs,
   entryFor,
@@ -26,8 +26,8 @@ import {
   RecordedLogger,
   recoverFrom,
   writeSnapshotNow,
-} from "../../kit/log_files.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+} from "../../kit/storage/log_files.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 

@@ -12,10 +12,10 @@ import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { inspect } from "../../../src/storage/recovery/inspect.ts";
 import { applyOperatorDecision, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
-import { makeTempDir } from "../../kit/temporary.ts";
-import { Applier, create, makeTree } from "../../kit/txns.ts";
-import { logFile, writeSnapshotNow } from "../../kit/log_files.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { makeTempDir } from "../../kit/processes/temporary.ts";
+import { Applier, create, makeTree } from "../../kit/storage/txns.ts";
+import { logFile, writeSnapshotNow } from "../../kit/storage/log_files.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const scratch = makeTempDir();
 

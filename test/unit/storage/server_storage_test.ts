@@ -6,12 +6,12 @@ import { type ServerEnvironment, startServer } from "../../../src/server/server.
 import { logName, snapshotName } from "../../../src/storage/file_names.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { expectFailure } from "../../kit/failure.ts";
-import { viewOf } from "../../kit/status.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { entryFor, join, record, RecordedLogger } from "../../kit/log_files.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
-import { environmentWithDisk, stopOn, workUntil } from "../../kit/server_environment.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { viewOf } from "../../kit/serving/status.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { entryFor, join, record, RecordedLogger } from "../../kit/storage/log_files.ts";
+import { ManualClock } from "../../kit/memory/manual_clock.ts";
+import { environmentWithDisk, stopOn, workUntil } from "../../kit/memory/server_environment.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 function start(
   disk: MemoryDisk,

@@ -7,9 +7,9 @@ import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { SnapshotCheck, type SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
 import { SnapshotInput } from "../../../src/storage/snapshots/snapshot_input.ts";
 import { loadSnapshot } from "../../../src/storage/snapshots/snapshot_reader.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { makeTree } from "../../kit/txns.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { makeTree } from "../../kit/storage/txns.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const fixture = (version: string) =>
   new Uint8Array(readFileSync(join(import.meta.dir, "../tree/fixtures", `apache_${version}_snapshot.bin`)));

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SnapshotExport } from "../../../src/storage/snapshots/snapshot_export.ts";
-import { join } from "../../kit/log_files.ts";
-import { Applier, create, makeTree, remove } from "../../kit/txns.ts";
+import { join } from "../../kit/storage/log_files.ts";
+import { Applier, create, makeTree, remove } from "../../kit/storage/txns.ts";
 
 test("an exported snapshot has the digest of its tree, also before the first txn since the start", () => {
   const tree = makeTree();

@@ -15,11 +15,11 @@ import { type Compression, snapshotName } from "../../../src/storage/file_names.
 import { loadSnapshot, looksComplete } from "../../../src/storage/snapshots/snapshot_reader.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { dump, makeTree } from "../../kit/txns.ts";
-import { dirs, entryFor, join, namesIn, writeSnapshotNow } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { dump, makeTree } from "../../kit/storage/txns.ts";
+import { dirs, entryFor, join, namesIn, writeSnapshotNow } from "../../kit/storage/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 

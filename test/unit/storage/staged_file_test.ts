@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
 import { createFile, readText, writeAtomically } from "../../../src/storage/small_files.ts";
 import { StagedFile } from "../../../src/storage/staged_file.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import {
   type DiskWork,
   fsyncDirectoryCall,
@@ -10,7 +10,7 @@ import {
   runNow,
   type WorkDone,
 } from "../../../src/storage/disk_work.ts";
-import { finish } from "../../kit/databases.ts";
+import { finish } from "../../kit/storage/databases.ts";
 
 /** /data/epoch has the text "old". */
 function setUp() {

@@ -10,10 +10,10 @@ import {
   openDatabase,
   saveEpoch,
   truncate,
-} from "../../kit/databases.ts";
-import { dirs, namesIn, recoverFrom } from "../../kit/log_files.ts";
-import type { MemoryDisk } from "../../kit/memory_disk.ts";
-import { show, zxid } from "../../kit/zab.ts";
+} from "../../kit/storage/databases.ts";
+import { dirs, namesIn, recoverFrom } from "../../kit/storage/log_files.ts";
+import type { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { show, zxid } from "../../kit/replication/zab.ts";
 
 const hintPath = `${dirs.snapshots}/.zoon.interim`;
 const pathOf = (counter: number) => `${dirs.snapshots}/snapshot.${zxid(`1.${counter}`).toString(16)}`;

@@ -2,8 +2,8 @@
 import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
 import { truncateData } from "../../../src/storage/log/truncation.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { dirs, logFile, namesIn, readZxids } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { dirs, logFile, namesIn, readZxids } from "../../kit/storage/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
 function diskWith(files: Readonly<Record<string, Uint8Array>>): MemoryDisk {

@@ -9,10 +9,10 @@ import { logHeader, zxidBeforeOffset } from "../../../src/storage/log/txn_log_fo
 import { checkBackup, recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { znodeDigest } from "../../../src/tree/digest.ts";
-import { flipDigest } from "../../kit/bad_memory.ts";
-import { dirs, join, record, recoverFrom, writeSnapshotNow } from "../../kit/log_files.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { create, entryOf, makeTree, setData } from "../../kit/txns.ts";
+import { flipDigest } from "../../kit/storage/bad_memory.ts";
+import { dirs, join, record, recoverFrom, writeSnapshotNow } from "../../kit/storage/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { create, entryOf, makeTree, setData } from "../../kit/storage/txns.ts";
 
 /**
  * Writes a server's files. The steps are:

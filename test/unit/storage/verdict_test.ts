@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import type { EpochFile } from "../../../src/storage/recovery/epoch_files.ts";
 import { type Findings, reachVerdict } from "../../../src/storage/recovery/verdict.ts";
-import { zxidOf } from "../../kit/histories.ts";
-import { show } from "../../kit/zab.ts";
+import { zxidOf } from "../../kit/replication/histories.ts";
+import { show } from "../../kit/replication/zab.ts";
 
 /**
  * Findings, and the verdict on them. Unless a row says otherwise, a member has loaded a snapshot and a

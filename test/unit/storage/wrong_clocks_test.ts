@@ -7,9 +7,9 @@ import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { purgeFiles } from "../../../src/storage/snapshots/purge.ts";
-import { dirs, join, pathFor, record } from "../../kit/log_files.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { create, entryOf } from "../../kit/txns.ts";
+import { dirs, join, pathFor, record } from "../../kit/storage/log_files.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { create, entryOf } from "../../kit/storage/txns.ts";
 
 const dayMs = 24 * 3600 * 1000;
 const nowMs = Date.now();

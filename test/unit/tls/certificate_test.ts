@@ -5,9 +5,9 @@ import { isCertificateSubject } from "../../../src/base/subject.ts";
 import { readCertificate } from "../../../src/tls/certificate.ts";
 import { DerError, Tag } from "../../../src/tls/der.ts";
 import { parsePemBlocks } from "../../../src/tls/pem.ts";
-import { countCases, slowTest } from "../../kit/quick_run.ts";
-import { buildCertificate, der, makeName } from "../../kit/raw_certificate.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { countCases, slowTest } from "../../kit/runner/quick_run.ts";
+import { buildCertificate, der, makeName } from "../../kit/tls/raw_certificate.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 
 const readSubject = (der: Uint8Array) => readCertificate(der).subject;
 const derOf = (name: string) => parsePemBlocks(readFileSync(locateStore(name), "utf8")).at(-1)!.der;

@@ -16,8 +16,8 @@ import { type StoreCrypto, StoreError } from "../../../src/tls/store.ts";
 import { openPrivateKey } from "../../../src/io/tls/private_key.ts";
 import { describeTlsError } from "../../../src/tls/library_error.ts";
 import { toPem } from "../../../src/tls/pem.ts";
-import { countCases } from "../../kit/quick_run.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 
 const bytesOf = (name: string) => new Uint8Array(readFileSync(locateStore(name)));
 const read = (name: string, password = "changeit") => readStore(bytesOf(name), password, storeCrypto);

@@ -6,7 +6,7 @@ import { describe, expect, test } from "bun:test";
 import { toPem } from "../../../src/tls/pem.ts";
 import { readCertificate } from "../../../src/tls/certificate.ts";
 import { isRevoked, readRevocationLists } from "../../../src/tls/revocation_list.ts";
-import { locateStore } from "../../kit/tls_stores.ts";
+import { locateStore } from "../../kit/tls/tls_stores.ts";
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 

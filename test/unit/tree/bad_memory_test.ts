@@ -6,9 +6,9 @@ import { statPersistedBytes } from "../../../src/protocol/stat.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { ExactSnapshotCursor } from "../../../src/tree/exact_snapshot.ts";
 import { TreeSnapshotCursor, TreeSnapshotLoader } from "../../../src/tree/tree_snapshot.ts";
-import { flipStat, flipValue } from "../../kit/bad_memory.ts";
-import { Chance } from "../../kit/chance.ts";
-import { Applier, create, entryOf, makeTree, remove, setData } from "../../kit/txns.ts";
+import { flipStat, flipValue } from "../../kit/storage/bad_memory.ts";
+import { Chance } from "../../kit/memory/chance.ts";
+import { Applier, create, entryOf, makeTree, remove, setData } from "../../kit/storage/txns.ts";
 import {
   createBody,
   multiBody,

@@ -4,7 +4,7 @@ import { openAcl, Perms } from "../../../src/protocol/acl.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
-import { describeZnodes, makeTree } from "../../kit/pipeline.ts";
+import { describeZnodes, makeTree } from "../../kit/serving/pipeline.ts";
 import { createBody, createTtlBody, PipelineBench } from "../pipeline/pipeline_bench.ts";
 
 function describeTree(tree: DataTree) {

@@ -13,7 +13,16 @@ import { decodeStat, type Stat } from "../../../src/protocol/stat.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
 import { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { Applier, create, duePaths, dump, entryOf, makeTree, remove, setData } from "../../kit/txns.ts";
+import {
+  Applier,
+  create,
+  duePaths,
+  dump,
+  entryOf,
+  makeTree,
+  remove,
+  setData,
+} from "../../kit/storage/txns.ts";
 
 function statOf(tree: DataTree, path: string): Stat {
   const writer = new JuteWriter();

@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import { Applier, create, makeTree, remove } from "../../kit/txns.ts";
+import { Applier, create, makeTree, remove } from "../../kit/storage/txns.ts";
 
 function makeCountingTree(...paths: string[]) {
   const applier = new Applier(makeTree());

@@ -8,7 +8,7 @@ import { silentLogger } from "../../../src/base/log.ts";
 import { isValidQuotaWrite, Quotas } from "../../../src/tree/quotas.ts";
 import { isValidStatsText, StatsTrack } from "../../../src/tree/stats_track.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { Applier, create, makeTree, remove, setData, utf8 } from "../../kit/txns.ts";
+import { Applier, create, makeTree, remove, setData, utf8 } from "../../kit/storage/txns.ts";
 
 describe("the text of limits and usage", () => {
   test("is read with either separator, absent and empty keys being -1", () => {

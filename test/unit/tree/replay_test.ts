@@ -16,8 +16,8 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { ExactSnapshotCursor } from "../../../src/tree/exact_snapshot.ts";
 import { TreeSnapshotCursor, TreeSnapshotLoader } from "../../../src/tree/tree_snapshot.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { countCases } from "../../kit/quick_run.ts";
-import { create, dump, entryOf, makeTree, pick, remove, utf8 } from "../../kit/txns.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
+import { create, dump, entryOf, makeTree, pick, remove, utf8 } from "../../kit/storage/txns.ts";
 
 const logHeadBytes = 16;
 const snapshotHeadBytes = 16;

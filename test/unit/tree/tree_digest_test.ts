@@ -4,7 +4,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { statPersistedBytes } from "../../../src/protocol/stat.ts";
 import { TreeDigest } from "../../../src/tree/tree_digest.ts";
 import type { ZnodeRef, ZnodeStore } from "../../../src/tree/znode_store.ts";
-import { makeStore, utf8 } from "../../kit/txns.ts";
+import { makeStore, utf8 } from "../../kit/storage/txns.ts";
 
 const stat = new Uint8Array(statPersistedBytes);
 const word = 1n << 64n;

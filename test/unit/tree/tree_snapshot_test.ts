@@ -4,7 +4,7 @@
  * @see apache/zookeeper SerializeUtils.java, DataTree.java (serializeNode, deserialize)
  */
 import { describe, expect, test } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -12,7 +12,7 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { forEachDescendant } from "../../../src/tree/subtree.ts";
 import { TreeSnapshotCursor, TreeSnapshotLoader } from "../../../src/tree/tree_snapshot.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { Applier, create, dump, makeTree, remove, setData, utf8 } from "../../kit/txns.ts";
+import { Applier, create, dump, makeTree, remove, setData, utf8 } from "../../kit/storage/txns.ts";
 
 const ipAcl = [{ perms: 31, scheme: "ip", id: "127.0.0.1" }];
 const otherAcl = [{ perms: 1, scheme: "digest", id: "u:x" }];

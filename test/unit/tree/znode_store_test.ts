@@ -9,8 +9,8 @@ import { containerOwner } from "../../../src/protocol/session_id.ts";
 import { decodeStat, statPersistedBytes } from "../../../src/protocol/stat.ts";
 import { znodeBytes } from "../../../src/tree/tree_bytes.ts";
 import { noZnode, type ZnodeRef, ZnodeStore } from "../../../src/tree/znode_store.ts";
-import { ownerRules, pick, utf8 } from "../../kit/txns.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { ownerRules, pick, utf8 } from "../../kit/storage/txns.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 const makeStore = (seed = 1) => new ZnodeStore({ ownerRules, random: seededRandom(seed) });
 

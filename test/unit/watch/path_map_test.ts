@@ -1,6 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { PathMap } from "../../../src/watch/path_map.ts";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 
 slowTest("it behaves as a Map, also when the first map is full or has room again", () => {
   const [map, model] = [new PathMap<number>(), new Map<string, number>()];

@@ -4,7 +4,7 @@ import { parentPath } from "../../../src/protocol/path.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import { type Watcher, type WatcherPaths, WatchManager } from "../../../src/watch/watch_manager.ts";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
-import { countCases } from "../../kit/quick_run.ts";
+import { countCases } from "../../kit/runner/quick_run.ts";
 
 class RecordingWatcher implements Watcher {
   watches: WatcherPaths | null = null;

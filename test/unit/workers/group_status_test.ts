@@ -12,7 +12,7 @@ import {
 } from "../../../src/workers/group_status.ts";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
 import type { StatusView } from "../../../src/admin/status_view.ts";
-import { connectionOf, statusOf } from "../../kit/status.ts";
+import { connectionOf, statusOf } from "../../kit/serving/status.ts";
 
 const settings = new FourLetterSettings(
   new Set(["cons", "dump", "mntr", "srvr", "traf", "wchc", "wchl", "wchp", "wchs"]),

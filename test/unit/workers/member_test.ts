@@ -1,18 +1,18 @@
 /** Workers of servers that are members of an ensemble: leaders and followers, who come and go. */
 import { beforeEach, describe, expect, test } from "bun:test";
-import { slowTest } from "../../kit/quick_run.ts";
+import { slowTest } from "../../kit/runner/quick_run.ts";
 import type { Network } from "../../../src/base/network.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../../../src/server/server.ts";
-import { viewOf } from "../../kit/status.ts";
+import { viewOf } from "../../kit/serving/status.ts";
 import { makeWorkerSupport } from "../../../src/workers/worker_hub.ts";
 import { WorkerServer } from "../../../src/workers/worker_server.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { load } from "../../kit/load_config.ts";
-import { PeerGroup } from "../../kit/peer_group.ts";
-import type { MemorySocket } from "../../kit/memory_network.ts";
-import { createBody, GroupClient } from "../../kit/worker_group.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { PeerGroup } from "../../kit/replication/peer_group.ts";
+import type { MemorySocket } from "../../kit/memory/memory_network.ts";
+import { createBody, GroupClient } from "../../kit/serving/worker_group.ts";
 
 const ids = [1, 2, 3];
 

@@ -4,12 +4,12 @@ import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import { VolatileDatabase } from "../../../src/workers/volatile_database.ts";
-import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { load } from "../../kit/load_config.ts";
-import { stillClock } from "../../kit/manual_clock.ts";
-import { dirs } from "../../kit/log_files.ts";
-import { makeTree } from "../../kit/txns.ts";
-import { fill, finish, RecordedUser } from "../../kit/databases.ts";
+import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
+import { load } from "../../kit/config/load_config.ts";
+import { stillClock } from "../../kit/memory/manual_clock.ts";
+import { dirs } from "../../kit/storage/log_files.ts";
+import { makeTree } from "../../kit/storage/txns.ts";
+import { fill, finish, RecordedUser } from "../../kit/storage/databases.ts";
 
 test("a worker's database keeps epochs in memory, knows when it needs a snapshot, and never touches its disk", () => {
   const disk = new MemoryDisk(1);

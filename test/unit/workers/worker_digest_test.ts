@@ -2,8 +2,8 @@
 import { expect, spyOn, test } from "bun:test";
 import { formatPrometheus } from "../../../src/admin/http/prometheus.ts";
 import { DataTree } from "../../../src/tree/data_tree.ts";
-import { flipDigest } from "../../kit/bad_memory.ts";
-import { Group } from "../../kit/worker_group.ts";
+import { flipDigest } from "../../kit/storage/bad_memory.ts";
+import { Group } from "../../kit/serving/worker_group.ts";
 
 /** Starts a server with two workers, and gives the second worker another digest. */
 async function startWithWrongWorker(): Promise<Group> {

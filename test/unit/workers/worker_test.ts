@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { AdminService } from "../../../src/admin/http/admin_service.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { createBody, Group, setBody } from "../../kit/worker_group.ts";
+import { createBody, Group, setBody } from "../../kit/serving/worker_group.ts";
 
 describe("a worker", () => {
   test("serves the tree of the main process, and later writes of all processes", async () => {

@@ -6,10 +6,10 @@ import { describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Report } from "../../../../cli/bench/report/report.ts";
-import { startProcess } from "../../../kit/process.ts";
-import { startServer } from "../../../kit/server.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
-import { startZoon } from "../../../kit/zoon.ts";
+import { startProcess } from "../../../kit/processes/process.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
+import { startZoon } from "../../../kit/processes/zoon.ts";
 
 /** Starts a server that does this number of requests per second, and stores nothing. @returns Its address. */
 async function startMock(capacity: number): Promise<string> {

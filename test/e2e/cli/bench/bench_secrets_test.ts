@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { makeTempPath } from "../../../kit/temporary.ts";
-import { runZoon } from "../../../kit/zoon.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
+import { runZoon } from "../../../kit/processes/zoon.ts";
 
 const short = "--servers 1 --duration 200ms --warmup 0 --connections 1 --keys 1";
 const secrets = "--set ssl.keyStore.password=hunter1 --vary ssl.trustStore.password=hunter2,hunter3";

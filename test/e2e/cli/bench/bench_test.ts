@@ -6,11 +6,11 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import type { Report } from "../../../../cli/bench/report/report.ts";
 import { listChildPids } from "../../../../src/io/process/system_file.ts";
-import { type RunningProcess, startProcess } from "../../../kit/process.ts";
-import { type RunningServer, startServer } from "../../../kit/server.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { type RunningProcess, startProcess } from "../../../kit/processes/process.ts";
+import { type RunningServer, startServer } from "../../../kit/processes/server.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { WireSession } from "../../../wire/session.ts";
-import { patientFlags, runZoon, startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { patientFlags, runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 
 let server: RunningServer;
 let hosts = "";

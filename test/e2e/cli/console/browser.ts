@@ -1,6 +1,6 @@
 /** Drives a headless Chromium over its DevTools protocol. */
-import { startProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
 
 /** Path of the browser; null if this machine has none. */

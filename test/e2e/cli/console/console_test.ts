@@ -8,12 +8,12 @@ import type { DeletedReply, HistoryEntry, RowsReply } from "../../../../cli/cons
 import { hex } from "../../../../cli/lib/kit/text/hex.ts";
 import { computeDigestId } from "../../../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../../../src/io/system_hasher.ts";
-import type { RunningProcess } from "../../../kit/process.ts";
-import { waitForWorkers } from "../../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
-import { patientFlags, startZoon } from "../../../kit/zoon.ts";
+import type { RunningProcess } from "../../../kit/processes/process.ts";
+import { waitForWorkers } from "../../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
+import { patientFlags, startZoon } from "../../../kit/processes/zoon.ts";
 import { Browser, chromium } from "./browser.ts";
-import { startProxy } from "../../../kit/proxy.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
 import { until } from "../../../kit/wait.ts";
 
 let hosts: string;

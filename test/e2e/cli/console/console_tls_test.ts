@@ -3,11 +3,11 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { connect, Perms } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import { startServer } from "../../../kit/server.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon } from "../../../kit/zoon.ts";
-import { locateStore } from "../../../kit/tls_stores.ts";
+import { runZoon, startZoon } from "../../../kit/processes/zoon.ts";
+import { locateStore } from "../../../kit/tls/tls_stores.ts";
 
 const tls = { ca: readFileSync(locateStore("ca.pem"), "utf8") };
 

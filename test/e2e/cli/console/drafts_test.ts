@@ -1,7 +1,7 @@
 /** A draft or an answer belongs to a znode, not to its path. */
 import { describe, expect, test } from "bun:test";
 import { connect } from "../../../../mod.ts";
-import { startServer } from "../../../kit/server.ts";
+import { startServer } from "../../../kit/processes/server.ts";
 import { entryFor } from "../../../unit/cli/lib/subtrees/imports.ts";
 import { chromium } from "./browser.ts";
 import { openPage, useServer } from "./open_page.ts";

@@ -1,11 +1,11 @@
 /** A console lends its login to no other user of the machine, unless it was told to. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { connect, Perms } from "../../../../mod.ts";
-import { type RunningServer, startServer } from "../../../kit/server.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
-import { locateStore } from "../../../kit/tls_stores.ts";
+import { type RunningServer, startServer } from "../../../kit/processes/server.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
+import { locateStore } from "../../../kit/tls/tls_stores.ts";
 import { until } from "../../../kit/wait.ts";
-import { startZoon } from "../../../kit/zoon.ts";
+import { startZoon } from "../../../kit/processes/zoon.ts";
 
 const env = { ZOON_AUTH: "digest:ann:secret" };
 let server: RunningServer;

@@ -3,8 +3,8 @@ import { afterAll, beforeAll } from "bun:test";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
 import { parseAcl } from "../../../../cli/lib/kit/text/acl_text.ts";
 import { showAcl } from "../../../../cli/lib/subtrees/acls.ts";
-import { type RunningServer, startServer } from "../../../kit/server.ts";
-import { startZoon } from "../../../kit/zoon.ts";
+import { type RunningServer, startServer } from "../../../kit/processes/server.ts";
+import { startZoon } from "../../../kit/processes/zoon.ts";
 import { Browser, chromium } from "./browser.ts";
 
 export function useServer() {

@@ -1,7 +1,7 @@
 /** The outcome of a write comes from that write alone, and a search says what it has left out. */
 import { describe, expect, test } from "bun:test";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
-import { startProxy } from "../../../kit/proxy.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
 import { chromium } from "./browser.ts";
 import { openPage, useServer } from "./open_page.ts";
 

@@ -1,8 +1,8 @@
 /** What the console knows of its own identities, and what that costs the server. */
 import { expect, test } from "bun:test";
 import type { ZnodeDetails } from "../../../../cli/console/messages.ts";
-import { startServer } from "../../../kit/server.ts";
-import { startZoon } from "../../../kit/zoon.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { startZoon } from "../../../kit/processes/zoon.ts";
 
 test("the history needs no second connection", async () => {
   await using server = await startServer({ cfg: { maxClientCnxns: "1" } });

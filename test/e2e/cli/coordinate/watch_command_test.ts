@@ -4,10 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
-import { type RunningProcess, runProcess, startProcess } from "../../../kit/process.ts";
-import { startProxy } from "../../../kit/proxy.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { runZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { type RunningProcess, runProcess, startProcess } from "../../../kit/processes/process.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { runZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 import { type TestServer, testServer } from "../../shell_harness.ts";
 
 let server: TestServer;

@@ -19,11 +19,11 @@ import { join } from "node:path";
 import { connect, Perms, type ZooKeeper } from "../../../../mod.ts";
 import { computeDigestId } from "../../../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../../../src/io/system_hasher.ts";
-import { runProcess, runProcessSync } from "../../../kit/process.ts";
-import { type RunningServer, startServer } from "../../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
+import { runProcess, runProcessSync } from "../../../kit/processes/process.ts";
+import { type RunningServer, startServer } from "../../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 
 const dataDir = makeTempPath();
 const files = makeTempPath();

@@ -12,12 +12,12 @@ import {
 } from "../../../../src/storage/log/txn_log_format.ts";
 import { caughtUp } from "../../../interop/ensemble_checks.ts";
 import { superCfg, superCredentials } from "../../../interop/tree_dump.ts";
-import { alike, createEnsemble, startLedBy } from "../../../kit/ensemble.ts";
-import { startProxy } from "../../../kit/proxy.ts";
-import { startServer } from "../../../kit/server.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { alike, createEnsemble, startLedBy } from "../../../kit/processes/ensemble.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon } from "../../../kit/zoon.ts";
+import { runZoon, startZoon } from "../../../kit/processes/zoon.ts";
 
 /** Replaces the value "right" in the txn logs by "wrong", with valid checksums. */
 function spoilLogs(dataDir: string): void {

@@ -2,9 +2,9 @@
 import { afterAll, expect, test } from "bun:test";
 import { join } from "node:path";
 import { binary } from "../../../../packaging/executable/build.ts";
-import { runProcessSync } from "../../../kit/process.ts";
-import { startServer } from "../../../kit/server.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { runProcessSync } from "../../../kit/processes/process.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { createFlags } from "../../../wire/codes.ts";
 import { WireSession } from "../../../wire/session.ts";
 

@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { connect } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import { caughtUp } from "../../../interop/ensemble_checks.ts";
-import { alike, createEnsemble, type Ensemble } from "../../../kit/ensemble.ts";
-import { runProcessSync } from "../../../kit/process.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
+import { alike, createEnsemble, type Ensemble } from "../../../kit/processes/ensemble.ts";
+import { runProcessSync } from "../../../kit/processes/process.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 
 let ensemble: Ensemble;
 afterEach(() => ensemble.destroy());

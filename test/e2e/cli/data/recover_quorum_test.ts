@@ -3,8 +3,8 @@ import { expect, test } from "bun:test";
 import { connect } from "../../../../mod.ts";
 import { freePorts } from "../../../../src/local_ensemble/local_ensemble.ts";
 import { caughtUp } from "../../../interop/ensemble_checks.ts";
-import { alike, createEnsemble, type Member } from "../../../kit/ensemble.ts";
-import { runZoon } from "../../../kit/zoon.ts";
+import { alike, createEnsemble, type Member } from "../../../kit/processes/ensemble.ts";
+import { runZoon } from "../../../kit/processes/zoon.ts";
 
 function recoverQuorum(...words: string[]) {
   return runZoon(["recover-quorum", ...words]);

@@ -4,11 +4,11 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import { connect } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import { alike, createEnsemble } from "../../../kit/ensemble.ts";
-import { startServer } from "../../../kit/server.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { alike, createEnsemble } from "../../../kit/processes/ensemble.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon } from "../../../kit/zoon.ts";
+import { runZoon } from "../../../kit/processes/zoon.ts";
 
 const shell = (address: string, script: string) =>
   runZoon(["shell", "-k", "-s", address], { input: script.replaceAll("; ", "\n") });

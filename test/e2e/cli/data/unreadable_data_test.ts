@@ -2,10 +2,10 @@
 import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "bun:test";
-import { runProcessSync } from "../../../kit/process.ts";
-import { startServer } from "../../../kit/server.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { runZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { runProcessSync } from "../../../kit/processes/process.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { runZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 
 const isRoot = process.getuid?.() === 0;
 /** Without these capabilities, the modes of files hold for root, too. */

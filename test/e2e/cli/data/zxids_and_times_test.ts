@@ -3,11 +3,11 @@ import { expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodeDisk } from "../../../../src/io/disk/node_disk.ts";
-import { logFile, writeSnapshotNow } from "../../../kit/log_files.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { TerminalRun } from "../../../kit/terminal.ts";
-import { makeTree } from "../../../kit/txns.ts";
-import { zoonBinary } from "../../../kit/zoon.ts";
+import { logFile, writeSnapshotNow } from "../../../kit/storage/log_files.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { TerminalRun } from "../../../kit/processes/terminal.ts";
+import { makeTree } from "../../../kit/storage/txns.ts";
+import { zoonBinary } from "../../../kit/processes/zoon.ts";
 import { testRows } from "../../flag_rows.ts";
 
 /** @returns A data directory with `snapshot.0`, and a log of 15 txns from each zxid on. */

@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { fourLetterWord } from "../../../../src/local_ensemble/four_letter_word.ts";
 import { connect } from "../../../../mod.ts";
 import { until } from "../../../kit/wait.ts";
-import { type Finished, type RunningProcess, startProcess } from "../../../kit/process.ts";
+import { type Finished, type RunningProcess, startProcess } from "../../../kit/processes/process.ts";
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
-import { patientFlags, runZoon, startZoon, zoonBinary } from "../../../kit/zoon.ts";
-import { TerminalRun } from "../../../kit/terminal.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
+import { patientFlags, runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
+import { TerminalRun } from "../../../kit/processes/terminal.ts";
 
 /** Runs `zoon` until it ends. */
 function zoon(...words: string[]) {

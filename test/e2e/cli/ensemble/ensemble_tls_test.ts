@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connect } from "../../../../mod.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
-import { patientFlags, startZoon } from "../../../kit/zoon.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
+import { patientFlags, startZoon } from "../../../kit/processes/zoon.ts";
 
 test(
   "zoon ensemble --tls makes certificates for clients, who use the same ports as those without",

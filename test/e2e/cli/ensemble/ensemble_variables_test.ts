@@ -1,9 +1,9 @@
 /** The variables of clients may be meant for other servers. A command still reaches those that it starts. */
 import { join } from "node:path";
 import { beforeAll, expect, test } from "bun:test";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 
 const other = makeTempDir();
 const tlsOfOther = {

@@ -2,9 +2,9 @@
 import { expect, test } from "bun:test";
 import { realpathSync } from "node:fs";
 import { quoteForShell } from "../../../../cli/lib/kit/text/shell_word.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon } from "../../../kit/zoon.ts";
+import { runZoon, startZoon } from "../../../kit/processes/zoon.ts";
 
 test.each([["kill", "start"], ["pause", "resume"], ["cut", "heal"]])(
   "after %s of two of three servers, the advice is %s",

@@ -6,9 +6,9 @@ import {
   findConnectionProblem,
   nothingListensThere,
 } from "../../../../cli/lib/connect/connection_problem.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { until, untilMaxMs } from "../../../kit/wait.ts";
-import { patientFlags, startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { patientFlags, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 import { awaitSignal, finishStart } from "../started_command.ts";
 
 /** Runs zoon in an empty directory, which is its TMPDIR, too. */

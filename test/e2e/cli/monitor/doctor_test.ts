@@ -16,11 +16,11 @@ import { checkLog } from "../../../../cli/lib/checks/log_checks.ts";
 import { connect } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import { failure } from "../../../kit/failure.ts";
-import { startServer } from "../../../kit/server.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon } from "../../../kit/zoon.ts";
-import { reserve } from "../../../kit/reserve.ts";
+import { runZoon, startZoon } from "../../../kit/processes/zoon.ts";
+import { reserve } from "../../../kit/runner/reserve.ts";
 
 reserve("port 2181");
 

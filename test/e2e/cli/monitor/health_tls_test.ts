@@ -3,12 +3,12 @@ import { expect, test } from "bun:test";
 import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import { formatZooCfg, startServer } from "../../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
-import { writeKeyStore } from "../../../kit/tls_crowd.ts";
-import { locateStore } from "../../../kit/tls_stores.ts";
+import { formatZooCfg, startServer } from "../../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
+import { writeKeyStore } from "../../../kit/tls/tls_crowd.ts";
+import { locateStore } from "../../../kit/tls/tls_stores.ts";
 import { until } from "../../../kit/wait.ts";
-import { patientMs, runZoon } from "../../../kit/zoon.ts";
+import { patientMs, runZoon } from "../../../kit/processes/zoon.ts";
 
 const refused = "answers, but does not accept the certificate of this check\n";
 const patient = ["--timeout", "60s"];

@@ -3,11 +3,11 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Finding } from "../../../../cli/lib/status/finding.ts";
-import { canMakeMachines, makeMachines } from "../../../kit/machines.ts";
-import { type Finished, runProcess, startProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { canMakeMachines, makeMachines } from "../../../kit/processes/machines.ts";
+import { type Finished, runProcess, startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { runZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 
 type Variables = Readonly<Record<string, string>>;
 type Run = (...words: string[]) => Promise<Finished>;

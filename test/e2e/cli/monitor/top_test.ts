@@ -2,11 +2,11 @@
 import { expect, test } from "bun:test";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { startServer, waitForWorkers } from "../../../kit/server.ts";
-import { TerminalRun } from "../../../kit/terminal.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { startServer, waitForWorkers } from "../../../kit/processes/server.ts";
+import { TerminalRun } from "../../../kit/processes/terminal.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 import { WireSession } from "../../../wire/session.ts";
 
 test("top shows a live screen of 80 columns until q or Ctrl-C, and one object per interval with --json", async () => {

@@ -13,14 +13,18 @@ import { expect, test } from "bun:test";
 import type { ServerEvidence } from "../../../../cli/lib/status/server_evidence.ts";
 import { changesFromApache } from "../../../../cli/monitor/upgrade_check/apache_releases.ts";
 import { planUpgrade } from "../../../../cli/monitor/upgrade_check/plan.ts";
-import { configureStores, makeAuthority, makeServerCertificate } from "../../../kit/certificate_chains.ts";
-import { runProcessSync } from "../../../kit/process.ts";
-import { startServer } from "../../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
-import { locateStore } from "../../../kit/tls_stores.ts";
-import { startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import {
+  configureStores,
+  makeAuthority,
+  makeServerCertificate,
+} from "../../../kit/tls/certificate_chains.ts";
+import { runProcessSync } from "../../../kit/processes/process.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
+import { locateStore } from "../../../kit/tls/tls_stores.ts";
+import { startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 import { WireSession } from "../../../wire/session.ts";
-import { reserve } from "../../../kit/reserve.ts";
+import { reserve } from "../../../kit/runner/reserve.ts";
 
 reserve("port 2181");
 

@@ -12,11 +12,11 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
-import { runProcessSync, startProcess } from "../../../kit/process.ts";
-import { readyPattern } from "../../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
-import { zoonBinary } from "../../../kit/zoon.ts";
-import { reserve } from "../../../kit/reserve.ts";
+import { runProcessSync, startProcess } from "../../../kit/processes/process.ts";
+import { readyPattern } from "../../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
+import { zoonBinary } from "../../../kit/processes/zoon.ts";
+import { reserve } from "../../../kit/runner/reserve.ts";
 
 reserve("port 2181");
 

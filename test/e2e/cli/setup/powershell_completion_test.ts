@@ -2,9 +2,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { runProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { zoonBinary } from "../../../kit/zoon.ts";
+import { runProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { zoonBinary } from "../../../kit/processes/zoon.ts";
 
 /** Presses Tab at the `^` of each line, and prints the later arguments that each completion leads to. */
 const script = `

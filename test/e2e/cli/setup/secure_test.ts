@@ -11,11 +11,11 @@ import {
   nothingListensThere,
 } from "../../../../cli/lib/connect/connection_problem.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import type { RunningProcess } from "../../../kit/process.ts";
-import { readyPattern } from "../../../kit/server.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import type { RunningProcess } from "../../../kit/processes/process.ts";
+import { readyPattern } from "../../../kit/processes/server.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until, untilMaxMs } from "../../../kit/wait.ts";
-import { startZoon } from "../../../kit/zoon.ts";
+import { startZoon } from "../../../kit/processes/zoon.ts";
 
 const ids = [1, 2, 3];
 /** All servers use the same ports, as on machines of their own. */

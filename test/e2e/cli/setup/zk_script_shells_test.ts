@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "bun:test";
-import { runProcessSync, startProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { zoonBinary } from "../../../kit/zoon.ts";
+import { runProcessSync, startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { zoonBinary } from "../../../kit/processes/zoon.ts";
 
 const home = join(makeTempDir(), "it's here");
 runProcessSync([zoonBinary, "install-links", join(home, "bin")], { mustSucceed: true });

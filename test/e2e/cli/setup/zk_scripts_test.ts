@@ -12,11 +12,11 @@ import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
 import { binary } from "../../../../packaging/executable/build.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import { alike, createEnsemble, isLooking } from "../../../kit/ensemble.ts";
-import { runProcessSync, startProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { alike, createEnsemble, isLooking } from "../../../kit/processes/ensemble.ts";
+import { runProcessSync, startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { reserve } from "../../../kit/reserve.ts";
+import { reserve } from "../../../kit/runner/reserve.ts";
 
 reserve("port 2181");
 

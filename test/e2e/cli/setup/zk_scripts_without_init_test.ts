@@ -2,10 +2,10 @@
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { unshare } from "../../../kit/namespaces.ts";
-import { runProcess, runProcessSync, startProcess } from "../../../kit/process.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
-import { zoonBinary } from "../../../kit/zoon.ts";
+import { unshare } from "../../../kit/processes/namespaces.ts";
+import { runProcess, runProcessSync, startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
+import { zoonBinary } from "../../../kit/processes/zoon.ts";
 
 const ownProcesses = unshare("--pid", "--fork", "--mount-proc", "--kill-child");
 const hasOwnProcesses = Bun.which("unshare") !== null && runProcessSync([...ownProcesses, "true"]).code === 0;

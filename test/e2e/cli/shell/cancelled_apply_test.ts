@@ -3,11 +3,11 @@ import { beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
-import { startProxy } from "../../../kit/proxy.ts";
-import { type RunningServer, startServer } from "../../../kit/server.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
-import { TerminalRun } from "../../../kit/terminal.ts";
-import { runZoon, startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
+import { type RunningServer, startServer } from "../../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
+import { TerminalRun } from "../../../kit/processes/terminal.ts";
+import { runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 
 const stopping = "Stopping after the writes in flight";
 const readOnly = [{ scheme: "world", id: "anyone", perms: 1 }];

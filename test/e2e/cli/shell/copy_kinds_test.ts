@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { kindOf } from "../../../../cli/lib/subtrees/znode_kind.ts";
 import { connect } from "../../../../mod.ts";
-import { startServer } from "../../../kit/server.ts";
+import { startServer } from "../../../kit/processes/server.ts";
 import { runShell, withoutReport } from "../../shell_harness.ts";
 
 test.each(["0", "1"])(

@@ -1,9 +1,9 @@
 /** On a terminal, a `deleteall` that stops halfway prints the command that undoes it. */
 import { expect, test } from "bun:test";
 import { connect, Perms, type ZooKeeper } from "../../../../mod.ts";
-import { startServer } from "../../../kit/server.ts";
-import { TerminalRun } from "../../../kit/terminal.ts";
-import { runZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { startServer } from "../../../kit/processes/server.ts";
+import { TerminalRun } from "../../../kit/processes/terminal.ts";
+import { runZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 
 async function plant(zk: ZooKeeper, root: string, count: number): Promise<void> {
   await zk.create(root, "", { parents: true });

@@ -6,12 +6,12 @@ import { listSubtree } from "../../../../cli/lib/subtrees/subtree.ts";
 import { connect, NoAuthError, type ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { expectFailure } from "../../../kit/failure.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { runProcess } from "../../../kit/process.ts";
-import { startProxy } from "../../../kit/proxy.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { runZoon, zoonBinary } from "../../../kit/zoon.ts";
-import { imitateKeeper } from "../../../kit/keeper_imitation.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { runProcess } from "../../../kit/processes/process.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { runZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
+import { imitateKeeper } from "../../../kit/network/keeper_imitation.ts";
 import { runShell, type TestServer, testServer, withoutReport } from "../../shell_harness.ts";
 
 let server: TestServer;

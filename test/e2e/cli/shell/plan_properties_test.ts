@@ -10,11 +10,11 @@ import { nextSequenceNumber } from "../../../../cli/lib/subtrees/sequence_counte
 import { listSubtree, type ZnodeContent } from "../../../../cli/lib/subtrees/subtree.ts";
 import { subtreeToJson } from "../../../../cli/lib/subtrees/subtree_json.ts";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { shellOn } from "../../../unit/cli/shell/shell_on.ts";
 import { type TestServer, testServer } from "../../shell_harness.ts";
-import { countCases } from "../../../kit/quick_run.ts";
+import { countCases } from "../../../kit/runner/quick_run.ts";
 
 const seeds = Array.from(
   { length: Number(process.env.ZOON_PLAN_SEEDS ?? countCases(120)) },

@@ -8,12 +8,12 @@ import { fourLetterWord } from "../../../../src/local_ensemble/four_letter_word.
 import { connect } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import { expectFailure } from "../../../kit/failure.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { type RunningProcess, type RunOptions, runProcess } from "../../../kit/process.ts";
-import { startProxy } from "../../../kit/proxy.ts";
-import type { RunningServer } from "../../../kit/server.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { type RunningProcess, type RunOptions, runProcess } from "../../../kit/processes/process.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
+import type { RunningServer } from "../../../kit/processes/server.ts";
 import { until } from "../../../kit/wait.ts";
-import { startZoon, zoonBinary } from "../../../kit/zoon.ts";
+import { startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 import { runShell, startOwnServer, useShellFixture } from "../../shell_harness.ts";
 
 const fixture = useShellFixture();

@@ -4,8 +4,8 @@ import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fourLetterWord } from "../../../../src/local_ensemble/four_letter_word.ts";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
-import type { RunOptions } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import type { RunOptions } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
 import { runShell, type TestServer, testServer, withoutReport } from "../../shell_harness.ts";
 

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { createServer } from "node:net";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import { type RunOptions, runProcess } from "../../../kit/process.ts";
-import { startZoon } from "../../../kit/zoon.ts";
+import { type RunOptions, runProcess } from "../../../kit/processes/process.ts";
+import { startZoon } from "../../../kit/processes/zoon.ts";
 import { haveApache, runShell as runAny, type TestServer, testServer } from "../../shell_harness.ts";
 
 let server: TestServer;

@@ -3,13 +3,13 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
-import { startProxy } from "../../../kit/proxy.ts";
-import type { Screen } from "../../../kit/screen.ts";
-import type { RunningServer } from "../../../kit/server.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { zoonBinary } from "../../../kit/zoon.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
+import type { Screen } from "../../../kit/processes/screen.ts";
+import type { RunningServer } from "../../../kit/processes/server.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { zoonBinary } from "../../../kit/processes/zoon.ts";
 import { startOwnServer } from "../../shell_harness.ts";
-import { TerminalRun } from "../../../kit/terminal.ts";
+import { TerminalRun } from "../../../kit/processes/terminal.ts";
 
 const columns = 100;
 const tab = "\t";

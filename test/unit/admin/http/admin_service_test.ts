@@ -16,11 +16,11 @@ import {
 import { shedConnections } from "../../../../src/admin/http/shed_command.ts";
 import type { StatusView } from "../../../../src/admin/status_view.ts";
 import { startServer } from "../../../../src/server/server.ts";
-import { load } from "../../../kit/load_config.ts";
-import { MemoryDisk } from "../../../kit/memory_disk.ts";
-import { environmentWithDisk, stopOn } from "../../../kit/server_environment.ts";
-import { statusOf } from "../../../kit/status.ts";
-import { locateStore, readPeerFrom } from "../../../kit/tls_stores.ts";
+import { load } from "../../../kit/config/load_config.ts";
+import { MemoryDisk } from "../../../kit/memory/memory_disk.ts";
+import { environmentWithDisk, stopOn } from "../../../kit/memory/server_environment.ts";
+import { statusOf } from "../../../kit/serving/status.ts";
+import { locateStore, readPeerFrom } from "../../../kit/tls/tls_stores.ts";
 
 interface Question {
   readonly path: string;

@@ -6,8 +6,8 @@ import { readQuestion } from "../../../../cli/bench/question.ts";
 import { warnIfInMemory } from "../../../../cli/bench/report/presentation.ts";
 import { sumOf } from "../../../../cli/bench/statistics.ts";
 import * as target from "../../../../cli/bench/target.ts";
-import { pickCases, slowTest } from "../../../kit/quick_run.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { pickCases, slowTest } from "../../../kit/runner/quick_run.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { type Model, runInVirtualTime, runModelled, serverA, serverB } from "./_modelled_run.ts";
 import { outcomeOf, roundOf, runOf } from "./_outcome.ts";
 

@@ -6,7 +6,7 @@ import { JuteReader } from "../../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../../src/jute/writer.ts";
 import { encodeConnectResponse } from "../../../../src/protocol/connect.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 
 /** Bytes of the answer to a connect request. */
 function sessionAnswer(): Uint8Array {

@@ -19,7 +19,7 @@ import {
   type SavedResult,
 } from "../../../../cli/bench/saved_run.ts";
 import { computeSpread } from "../../../../cli/bench/statistics.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { run } from "../_run.ts";
 import { load, outcomeOf, plainRunOf } from "./_outcome.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { machineClockMs } from "../../../../cli/bench/load/cue.ts";
-import { runProcess } from "../../../kit/process.ts";
+import { runProcess } from "../../../kit/processes/process.ts";
 
 const file = resolve(import.meta.dir, "../../../../cli/bench/load/cue.ts");
 

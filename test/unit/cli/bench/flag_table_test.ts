@@ -6,7 +6,7 @@ import { defineFlags } from "../../../../cli/bench/options.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
 import { withTlsFlags } from "../../../../cli/lib/connect/tls_flags.ts";
 import { expectFailure, failure } from "../../../kit/failure.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
 import { toPattern } from "../../../kit/text_pattern.ts";
 import { runModelled, serverA } from "./_modelled_run.ts";
 

@@ -1,6 +1,6 @@
 /** The figures of a lock with many connections, in virtual time. */
 import { expect, test } from "bun:test";
-import { pickCases } from "../../../kit/quick_run.ts";
+import { pickCases } from "../../../kit/runner/quick_run.ts";
 import { serverA, serverB } from "./_modelled_run.ts";
 import { runVirtually } from "./_virtual_run.ts";
 

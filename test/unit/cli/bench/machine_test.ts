@@ -6,8 +6,8 @@ import { findLocalProcesses, watchCpu } from "../../../../cli/bench/machine.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
 import { formatText } from "../../../../cli/bench/report/formats.ts";
 import * as systemFile from "../../../../src/io/process/system_file.ts";
-import { startProcess } from "../../../kit/process.ts";
-import { makeTempDir, makeTempPath } from "../../../kit/temporary.ts";
+import { startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
 import { runInVirtualTime } from "./_modelled_run.ts";
 import { outcomeOf, roundOf, runOf } from "./_outcome.ts";
 

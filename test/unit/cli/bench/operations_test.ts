@@ -7,7 +7,7 @@ import { Written } from "../../../../cli/bench/load/written.ts";
 import { buildResult } from "../../../../cli/bench/result.ts";
 import { runRound } from "../../../../cli/bench/round.ts";
 import { fourLetterWord } from "../../../../src/local_ensemble/four_letter_word.ts";
-import { type RunningServer, startServer } from "../../../kit/server.ts";
+import { type RunningServer, startServer } from "../../../kit/processes/server.ts";
 import { load } from "./_outcome.ts";
 
 const [connections, ops] = [2, 20];

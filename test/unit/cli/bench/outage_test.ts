@@ -5,7 +5,7 @@ import { adviseOnRareWrites, isLowerBound, measureOutage } from "../../../../cli
 import { readQuestion } from "../../../../cli/bench/question.ts";
 import { formatText } from "../../../../cli/bench/report/formats.ts";
 import { buildParameters } from "../../../../cli/bench/result.ts";
-import { isQuickRun, pickCases } from "../../../kit/quick_run.ts";
+import { isQuickRun, pickCases } from "../../../kit/runner/quick_run.ts";
 import { outcomeOf, roundOf, runOf } from "./_outcome.ts";
 import { measureVirtualRound } from "./_virtual_round.ts";
 

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { readQuestion } from "../../../../cli/bench/question.ts";
 import { buildParameters } from "../../../../cli/bench/result.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { runInVirtualTime, runModelled, serverA } from "./_modelled_run.ts";
 
 test("the servers get a secret of --set or --vary, and the parameters and labels do not", () => {

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { isSlowerBy, type Verdict } from "../../../../cli/bench/comparison.ts";
 import { cold, type Scene, SimulatedRun, steady } from "./_simulated_runs.ts";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 
 type Way = "against" | "list" | "saved" | "short list";
 type Noise = Omit<Scene, "servers">;

@@ -2,7 +2,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import * as clientTls from "../../../../cli/lib/connect/client_tls.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { runInVirtualTime, runModelled, serverA, serverB } from "./_modelled_run.ts";
 
 async function run(words: string, tls: boolean): Promise<string> {

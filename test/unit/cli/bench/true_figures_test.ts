@@ -5,8 +5,8 @@
 import { expect, test } from "bun:test";
 import type { RequestFigures } from "../../../../cli/bench/figures.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { countCases, pickCases, slowTest } from "../../../kit/quick_run.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { countCases, pickCases, slowTest } from "../../../kit/runner/quick_run.ts";
 import { serverA, serverB } from "./_modelled_run.ts";
 import { runVirtually } from "./_virtual_run.ts";
 import { type Received, stepMs, type VirtualServer } from "./_virtual_servers.ts";

@@ -6,9 +6,9 @@ import type { Report } from "../../../../cli/bench/report/report.ts";
 import { findDifferences, readSavedRun } from "../../../../cli/bench/saved_run.ts";
 import * as target from "../../../../cli/lib/connect/which_server/target.ts";
 import * as control from "../../../../cli/lib/local_ensemble/control_client.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { type Behaviour, isServerB, type Model, runModelled, serverA, serverB } from "./_modelled_run.ts";
-import { pickCases } from "../../../kit/quick_run.ts";
+import { pickCases } from "../../../kit/runner/quick_run.ts";
 
 const bench = (words: string, model?: Model) => runModelled(`-s ${serverA} --duration 1s ${words}`, model);
 const onlyB = (behaviour: Behaviour): Model => (plan) => isServerB(plan) ? behaviour : {};

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { EnsembleWatch } from "../../../../cli/console/ensemble_watch.ts";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 import { until } from "../../../kit/wait.ts";
 
 const notServing = "This ZooKeeper instance is not currently serving requests\n";

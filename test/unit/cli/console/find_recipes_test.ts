@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 import type { Stat } from "../../../../mod.ts";
 import { findRecipes } from "../../../../cli/console/find_recipes.ts";
 import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { diffAllLines, findChangedLines, pairLines } from "../../../../cli/console/web/line_diff.ts";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 
 const diff = (before: string, after: string) =>
   findChangedLines(before, after).map(({ sign, text }) => sign + text).join("|");

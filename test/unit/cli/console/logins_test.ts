@@ -7,7 +7,7 @@ import { checkAccessAndReadPassword } from "../../../../cli/console/flags.ts";
 import { checkLoginPath, Logins, mayLogIn } from "../../../../cli/console/logins.ts";
 import { Perms } from "../../../../mod.ts";
 import { failure } from "../../../kit/failure.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { MemoryServer } from "../memory_server.ts";
 
 test("each login sees a site of its own, and is checked once for all requests of a page", async () => {

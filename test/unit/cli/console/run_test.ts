@@ -17,7 +17,7 @@ import { Perms } from "../../../../mod.ts";
 import { BunNetwork } from "../../../../src/io/network/bun_network.ts";
 import { failure } from "../../../kit/failure.ts";
 import { collectPrinted } from "../../../kit/printed.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { MemoryServer } from "../memory_server.ts";
 
 /** Gives a server a port, and a znode /ops that only ann:right may read. */

@@ -4,7 +4,7 @@ import { childPath } from "../../../../src/protocol/path.ts";
 import { walkWithinLimits } from "../../../../cli/console/search_limits.ts";
 import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
 import { failure } from "../../../kit/failure.ts";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 
 const crowd = 1_000;
 

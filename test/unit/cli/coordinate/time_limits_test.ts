@@ -7,7 +7,7 @@ import * as commands from "../../../../cli/lib/user_command/child_command.ts";
 import { HeldRun } from "../../../../cli/lib/user_command/held_command.ts";
 import { environmentOf } from "../../../../src/client/internals.ts";
 import { Mutex } from "../../../../src/recipes/mod.ts";
-import type { ManualClock } from "../../../kit/manual_clock.ts";
+import type { ManualClock } from "../../../kit/memory/manual_clock.ts";
 import { collectPrinted } from "../../../kit/printed.ts";
 import { MemoryServer } from "../memory_server.ts";
 import { run } from "../_run.ts";

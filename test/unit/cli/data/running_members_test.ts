@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { type AddressInfo, createServer } from "node:net";
 import { findRunningMembers } from "../../../../cli/data/backup/running_members.ts";
-import { load } from "../../../kit/load_config.ts";
+import { load } from "../../../kit/config/load_config.ts";
 
 test("other members that listen for elections count as running, and this server does not", async () => {
   const listeners = [createServer(), createServer()];

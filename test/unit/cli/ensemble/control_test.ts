@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { askLauncher } from "../../../../cli/lib/local_ensemble/control_client.ts";
 import type { ControlReply, ControlRequest } from "../../../../cli/lib/local_ensemble/control_protocol.ts";
 import { serveControl } from "../../../../cli/ensemble/control_server.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { view } from "./_view.ts";
 import { expectFailure } from "../../../kit/failure.ts";
 

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildTlsSettings, readCertificateSettings } from "../../../../cli/ensemble/ensemble_certificates.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 
 test("the keys of certificates follow an ensemble whose directory was moved, and others stay", () => {
   const directory = makeTempDir();

@@ -1,6 +1,6 @@
 /** The launcher over real processes that only stand in for servers: no elections, all else as it is. */
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ import { type Layout, planLayout } from "../../../../cli/lib/local_ensemble/layo
 import type { LocalServerState } from "../../../../cli/lib/local_ensemble/server_view.ts";
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
 import { reserveBasePort } from "../../../../cli/ensemble/ports.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
 
 const stub = join(import.meta.dir, "./_stub_server.ts");

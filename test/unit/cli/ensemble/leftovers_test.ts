@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, test } from "bun:test";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { serverPaths } from "../../../../cli/lib/local_ensemble/ensemble_directory.ts";
 import { planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
 import { stopOrphanedServers } from "../../../../cli/ensemble/leftovers.ts";
-import { startProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 
 const layout = planLayout({ voters: 1, observers: 0, basePort: 2181 });
 let directory = "";

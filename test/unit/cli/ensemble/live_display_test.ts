@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { plain } from "../../../../cli/lib/kit/text/style.ts";
 import { planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
 import { LiveDisplay } from "../../../../cli/ensemble/live_display.ts";
-import { Screen } from "../../../kit/screen.ts";
+import { Screen } from "../../../kit/processes/screen.ts";
 import { view } from "./_view.ts";
 
 /** A display on a screen, and how often it wrote. */

@@ -13,9 +13,9 @@ import {
   suggestBasePorts,
 } from "../../../../cli/ensemble/ports.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import { hasIpv6 } from "../../../kit/ipv6.ts";
-import { startProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { hasIpv6 } from "../../../kit/network/ipv6.ts";
+import { startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 
 const size = { voters: 2, observers: 0 };
 const scratch = makeTempDir();

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
 import { checkSettings, findIgnoredSettings, parseSettings } from "../../../../cli/ensemble/settings.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 
 const directory = makeTempDir();
 const layout = planLayout({ voters: 3, observers: 0, basePort: 2181 });

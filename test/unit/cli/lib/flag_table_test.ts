@@ -7,7 +7,7 @@ import { type PlanFlags, restorePath } from "../../../../cli/lib/subtrees/plans/
 import type { ServerConfig } from "../../../../src/config/server_config.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { expectFailure } from "../../../kit/failure.ts";
-import { load } from "../../../kit/load_config.ts";
+import { load } from "../../../kit/config/load_config.ts";
 import { collectPrinted } from "../../../kit/printed.ts";
 import { MemoryServer } from "../memory_server.ts";
 

@@ -5,7 +5,7 @@ import { expect, test } from "bun:test";
 import { collectConfigSources } from "../../../../cli/lib/server_config/config_sources.ts";
 import { checkStartScript } from "../../../../cli/monitor/upgrade_check/start_script.ts";
 import { generateScript } from "../../../../cli/setup/zk_scripts/script_text.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 
 const cfg = "dataDir=/data\nclientPort=2181\n";
 const skipAcl = "JVMFLAGS=-Dzookeeper.skipACL=yes";

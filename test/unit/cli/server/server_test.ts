@@ -2,10 +2,10 @@ import { describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import { hasIpv6 } from "../../../kit/ipv6.ts";
-import { runProcess, startProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { hasIpv6 } from "../../../kit/network/ipv6.ts";
+import { runProcess, startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 
 const main = join(import.meta.dir, "../../../../cli/main.ts");
 const directory = makeTempDir();

@@ -8,10 +8,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { createServer as createTlsServer } from "node:tls";
-import { runProcess, startProcess } from "../../../kit/process.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
-import { slowTest } from "../../../kit/quick_run.ts";
-import { locateStore } from "../../../kit/tls_stores.ts";
+import { runProcess, startProcess } from "../../../kit/processes/process.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
+import { locateStore } from "../../../kit/tls/tls_stores.ts";
 
 const main = join(import.meta.dir, "../../../../cli/main.ts");
 const pem = (name: string) => readFileSync(locateStore(name), "utf8");

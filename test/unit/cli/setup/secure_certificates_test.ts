@@ -4,10 +4,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { prepareCertificates } from "../../../../cli/setup/secure/certificates.ts";
-import { makeAuthority, makeServerCertificate } from "../../../kit/certificate_chains.ts";
+import { makeAuthority, makeServerCertificate } from "../../../kit/tls/certificate_chains.ts";
 import { failure } from "../../../kit/failure.ts";
-import type { RawCertificate } from "../../../kit/raw_certificate.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import type { RawCertificate } from "../../../kit/tls/raw_certificate.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 
 const root = makeAuthority("root", { keys: generateKeyPairSync("rsa", { modulusLength: 2048 }) });
 const issuing = makeAuthority("issuing", { signer: root });

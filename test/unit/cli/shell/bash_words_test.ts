@@ -3,9 +3,9 @@ import { expect, test } from "bun:test";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { readLine } from "../../../../cli/shell/script/statement.ts";
 import { Variables } from "../../../../cli/shell/script/variables.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { runProcess } from "../../../kit/process.ts";
-import { countCases } from "../../../kit/quick_run.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { runProcess } from "../../../kit/processes/process.ts";
+import { countCases } from "../../../kit/runner/quick_run.ts";
 
 const value = "a 'b' $c";
 const variables = new Variables(new Map([["v", value]]));

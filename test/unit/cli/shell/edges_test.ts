@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { isWrongUsage } from "../../../../cli/lib/kit/errors.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "../../../../cli/shell/prompt/history_file.ts";
 import { decodeLines } from "../../../../cli/lib/kit/text/lines.ts";
-import { runProcessSync } from "../../../kit/process.ts";
+import { runProcessSync } from "../../../kit/processes/process.ts";
 import { defineShellCommand } from "../../../../cli/shell/command.ts";
 import { Output } from "../../../../cli/shell/output.ts";
 import { checkPath } from "../../../../cli/lib/kit/path_check.ts";
@@ -15,7 +15,7 @@ import {
   findClientConfigProblem,
   fromApacheFlags,
 } from "../../../../cli/shell/shell_options.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 
 describe("checkPath()", () => {
   const sentences: Record<string, string> = {

@@ -15,7 +15,7 @@ import {
 } from "../../../../mod.ts";
 import { explainBadReconfig, extractMemberLines } from "../../../../cli/shell/config_text.ts";
 import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { shellOn as shellOnClient } from "./shell_on.ts";
 
 const directory = makeTempDir();

@@ -12,11 +12,11 @@ import { runAll, runUntilFailure } from "../../../../cli/shell/script/run_script
 import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
 import type { ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { toPattern } from "../../../kit/text_pattern.ts";
 import { type Fate, type MemoryClientOptions, MemoryServer } from "../memory_server.ts";
 import { shellOn } from "./shell_on.ts";
-import { pickCases } from "../../../kit/quick_run.ts";
+import { pickCases } from "../../../kit/runner/quick_run.ts";
 
 /**
  * The lines of a script, with `; ` between them; the exit code of the first that fails; and stdout and

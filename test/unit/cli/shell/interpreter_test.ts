@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { slowTest } from "../../../kit/quick_run.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 import { AuthFailedError, ConnectionLossError, ErrorCode, NoAuthError, ZkError } from "../../../../mod.ts";
 import { formatZkError } from "../../../../cli/lib/kit/error_text.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";

@@ -1,7 +1,7 @@
 /** The prompt's line on terminals that lay it out in another way than the prompt has counted. */
 import { expect, test } from "bun:test";
 import { LineDisplay } from "../../../../cli/shell/prompt/line_display.ts";
-import { Screen } from "../../../kit/screen.ts";
+import { Screen } from "../../../kit/processes/screen.ts";
 
 test("a character of another width than expected leaves the prompt whole, and no erased text", () => {
   const screen = new Screen(40);

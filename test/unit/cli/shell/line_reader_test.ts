@@ -5,9 +5,9 @@ import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { complete } from "../../../../cli/shell/prompt/completion.ts";
 import { LineDisplay } from "../../../../cli/shell/prompt/line_display.ts";
 import { LineReader } from "../../../../cli/shell/prompt/line_reader.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { countCases } from "../../../kit/quick_run.ts";
-import { Screen } from "../../../kit/screen.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { countCases } from "../../../kit/runner/quick_run.ts";
+import { Screen } from "../../../kit/processes/screen.ts";
 import { until } from "../../../kit/wait.ts";
 
 const columns = 20;

@@ -5,8 +5,8 @@ import { runAll, runUntilFailure } from "../../../../cli/shell/script/run_script
 import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
 import type { ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { countCases } from "../../../kit/quick_run.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { countCases } from "../../../kit/runner/quick_run.ts";
 import { type MemoryClientOptions, MemoryServer } from "../memory_server.ts";
 import { shellOn } from "./shell_on.ts";
 

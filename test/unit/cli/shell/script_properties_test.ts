@@ -7,8 +7,8 @@ import { readLine, type Statement } from "../../../../cli/shell/script/statement
 import { Variables } from "../../../../cli/shell/script/variables.ts";
 import { quoteWord } from "../../../../cli/shell/quoting.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { countCases, slowTest } from "../../../kit/quick_run.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { countCases, slowTest } from "../../../kit/runner/quick_run.ts";
 
 /** Pieces that mean something to the parser. */
 const pieces = [

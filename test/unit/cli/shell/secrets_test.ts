@@ -5,7 +5,7 @@ import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { redactLine } from "../../../../cli/shell/redact_line.ts";
 import { runAll, runUntilFailure } from "../../../../cli/shell/script/run_script.ts";
 import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
-import { makeTempPath } from "../../../kit/temporary.ts";
+import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { entryFor, ImportServer } from "../lib/subtrees/imports.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";

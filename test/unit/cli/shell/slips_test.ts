@@ -7,12 +7,12 @@ import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { Interpreter } from "../../../../cli/shell/script/interpreter.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { MemoryServer } from "../memory_server.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
-import { pickCases } from "../../../kit/quick_run.ts";
+import { pickCases } from "../../../kit/runner/quick_run.ts";
 
 const directory = makeTempDir();
 writeFileSync(join(directory, "text"), "no JSON");

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { runStatus } from "../../../../cli/shell/commands/status_and_ensemble_run.ts";
 import type { Shell } from "../../../../cli/shell/shell_command.ts";
 import { srvr } from "../../../../src/admin/words/stat.ts";
-import { statusOf } from "../../../kit/status.ts";
+import { statusOf } from "../../../kit/serving/status.ts";
 
 test.each(
   [

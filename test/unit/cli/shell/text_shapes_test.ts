@@ -6,7 +6,7 @@ import { formatLikeJavaDate } from "../../../../cli/lib/kit/text/java_date.ts";
 import { formatStat, statToJson } from "../../../../cli/shell/stat_text.ts";
 import { formatWatchEvent, watchEventToJson } from "../../../../cli/shell/watch_text.ts";
 import { groupDigits } from "../../../../cli/lib/kit/text/quantities.ts";
-import { runProcessSync } from "../../../kit/process.ts";
+import { runProcessSync } from "../../../kit/processes/process.ts";
 
 const stat = {
   czxid: 2,

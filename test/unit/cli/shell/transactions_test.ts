@@ -7,10 +7,10 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import type { ShellCommand } from "../../../../cli/shell/shell_command.ts";
-import { Chance } from "../../../kit/chance.ts";
-import { describeZnodes } from "../../../kit/pipeline.ts";
-import { countCases, pickCases } from "../../../kit/quick_run.ts";
-import { makeTempDir } from "../../../kit/temporary.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
+import { describeZnodes } from "../../../kit/serving/pipeline.ts";
+import { countCases, pickCases } from "../../../kit/runner/quick_run.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { entryFor, ImportServer, saveJson } from "../lib/subtrees/imports.ts";
 import { shellOn } from "./shell_on.ts";
 

@@ -9,7 +9,7 @@ import {
 } from "../../../../src/protocol/sasl/digest_md5.ts";
 import { type Random, seededRandom } from "../../../../src/base/random.ts";
 import { systemHasher } from "../../../../src/io/system_hasher.ts";
-import { countCases } from "../../../kit/quick_run.ts";
+import { countCases } from "../../../kit/runner/quick_run.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const textOf = (token: Uint8Array) => new TextDecoder().decode(token);

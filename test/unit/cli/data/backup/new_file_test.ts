@@ -1,7 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { join } from "node:path";
 import { NewFile } from "../../../../../cli/data/backup/new_file.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 test("a backup pauses after each 256 KB, so that a server on the same disk gets its turn", async () => {
   const directory = makeTempDir();

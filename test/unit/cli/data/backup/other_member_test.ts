@@ -3,7 +3,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { suggestOtherMember } from "../../../../../cli/data/backup/other_member.ts";
 import { findStorage } from "../../../../../cli/lib/server_data/server_storage.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const directory = makeTempDir();
 

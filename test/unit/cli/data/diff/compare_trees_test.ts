@@ -3,8 +3,8 @@ import { expect, test } from "bun:test";
 import { compareTrees } from "../../../../../cli/data/diff/compare_trees.ts";
 import { randomBelow, seededRandom } from "../../../../../src/base/random.ts";
 import { noZnode } from "../../../../../src/tree/znode_store.ts";
-import { Applier, create, makeTree, pick, remove, setData } from "../../../../kit/txns.ts";
-import { countCases } from "../../../../kit/quick_run.ts";
+import { Applier, create, makeTree, pick, remove, setData } from "../../../../kit/storage/txns.ts";
+import { countCases } from "../../../../kit/runner/quick_run.ts";
 
 const names = ["a", "b", "a-b", "é"];
 const paths = names.flatMap((one) => [`/${one}`, ...names.map((two) => `/${one}/${two}`)]);

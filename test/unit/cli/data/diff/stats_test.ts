@@ -6,11 +6,11 @@ import { formatDifference } from "../../../../../cli/data/diff/run.ts";
 import { randomBelow, seededRandom } from "../../../../../src/base/random.ts";
 import { statAt, statPersistedBytes } from "../../../../../src/protocol/stat.ts";
 import type { DataTree } from "../../../../../src/tree/data_tree.ts";
-import { dirs, writeSnapshotNow } from "../../../../kit/log_files.ts";
-import { MemoryDisk } from "../../../../kit/memory_disk.ts";
-import { countCases } from "../../../../kit/quick_run.ts";
-import { makeTempPath } from "../../../../kit/temporary.ts";
-import { Applier, create, makeTree, pick, setData } from "../../../../kit/txns.ts";
+import { dirs, writeSnapshotNow } from "../../../../kit/storage/log_files.ts";
+import { MemoryDisk } from "../../../../kit/memory/memory_disk.ts";
+import { countCases } from "../../../../kit/runner/quick_run.ts";
+import { makeTempPath } from "../../../../kit/processes/temporary.ts";
+import { Applier, create, makeTree, pick, setData } from "../../../../kit/storage/txns.ts";
 
 const paths = ["/", "/zookeeper", "/a", "/a/b", "/a/b/é", "/ephemeral", "/zookeeper-other"];
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { buildMirrorConfig } from "../../../../../cli/data/mirror/mirror_config.ts";
 import { promoteMirror } from "../../../../../cli/data/mirror/promote.ts";
 import { parseMembershipText } from "../../../../../src/quorum/membership_text.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const directory = makeTempDir();
 

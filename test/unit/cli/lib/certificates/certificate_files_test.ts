@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, spyOn, test } from "bun:test";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import {
@@ -20,7 +20,7 @@ import { CertificateFiles, checkNames } from "../../../../../cli/lib/certificate
 import { parseServerNames } from "../../../../../cli/setup/certificates/run.ts";
 import { passwordVariable } from "../../../../../cli/lib/connect/tls_flags.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 // Loaded last, as it needs the first import.
 const { BasicConstraintsExtension, X509CertificateGenerator, X509Crl } = await import("@peculiar/x509");

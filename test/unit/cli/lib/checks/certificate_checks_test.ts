@@ -14,7 +14,7 @@ import {
   makeAuthority,
   makeServerCertificate,
   type Stores,
-} from "../../../../kit/certificate_chains.ts";
+} from "../../../../kit/tls/certificate_chains.ts";
 import {
   type CertificateParts,
   commonName,
@@ -22,7 +22,7 @@ import {
   inDays,
   makeEd448Key,
   type RawCertificate,
-} from "../../../../kit/raw_certificate.ts";
+} from "../../../../kit/tls/raw_certificate.ts";
 
 const [peers, clients] = [["ssl.quorum."], ["ssl."]] as const;
 

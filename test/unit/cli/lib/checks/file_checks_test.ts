@@ -8,7 +8,7 @@ import * as networkChecks from "../../../../../cli/lib/checks/network_checks.ts"
 import * as portChecks from "../../../../../cli/lib/checks/port_checks.ts";
 import { freePort } from "../../../../../src/local_ensemble/free_port.ts";
 import { formatEpochFile } from "../../../../../src/storage/recovery/epoch_files.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const scratch = makeTempDir();
 let directories = 0;

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { expect, test } from "bun:test";
 import { checkLog } from "../../../../../cli/lib/checks/log_checks.ts";
-import { makeTempPath } from "../../../../kit/temporary.ts";
+import { makeTempPath } from "../../../../kit/processes/temporary.ts";
 
 /** Lines of a log, each with the start of its finding. */
 const lines = [

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readJaasUser } from "../../../../../cli/lib/connect/client_jaas.ts";
 import { collectPrinted } from "../../../../kit/printed.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 test("the user of zkCli.sh comes from its JVM flags", () => {
   const directory = makeTempDir();

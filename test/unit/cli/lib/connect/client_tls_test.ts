@@ -5,8 +5,8 @@ import { join, relative } from "node:path";
 import { loadTlsOptions } from "../../../../../cli/lib/connect/client_tls.ts";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
 import { collectPrinted } from "../../../../kit/printed.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
-import { locateStore } from "../../../../kit/tls_stores.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
+import { locateStore } from "../../../../kit/tls/tls_stores.ts";
 
 /** As in zkCli.sh, a space ends a flag. So the path must not contain that of the clone. */
 const locateForJava = (name: string) => relative(process.cwd(), locateStore(name));

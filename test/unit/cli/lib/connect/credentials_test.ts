@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { readCredentials } from "../../../../../cli/lib/connect/credentials.ts";
 import { collectPrinted } from "../../../../kit/printed.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const directory = makeTempDir();
 

@@ -3,7 +3,7 @@ import { chownSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { serveControl } from "../../../../../cli/ensemble/control_server.ts";
 import { resolveOwnDirectory } from "../../../../../cli/lib/connect/which_server/default_ensemble.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 test.skipIf(process.platform === "win32")(
   "no link makes a directory pass for this user's ensemble",

@@ -1,9 +1,9 @@
 import { afterEach, expect, test } from "bun:test";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 import { readFileSync } from "node:fs";
 import { diagnose } from "../../../../../cli/lib/connect/diagnosis.ts";
 import { formatConnectFailure } from "../../../../../cli/lib/connect/session.ts";
-import { locateStore } from "../../../../kit/tls_stores.ts";
+import { locateStore } from "../../../../kit/tls/tls_stores.ts";
 
 const pem = (name: string) => readFileSync(locateStore(name), "utf8");
 const listeners: Bun.TCPSocketListener<undefined>[] = [];

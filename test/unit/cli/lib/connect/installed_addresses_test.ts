@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readInstalledAddresses } from "../../../../../cli/lib/connect/which_server/installed_addresses.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const directory = makeTempDir();
 

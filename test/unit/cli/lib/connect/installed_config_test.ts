@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { adviseOnStartingServer } from "../../../../../cli/lib/connect/which_server/installed_config.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 test("an installed server is started by its service, and others by zoon", () => {
   const directory = makeTempDir();

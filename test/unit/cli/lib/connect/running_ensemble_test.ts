@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { layoutName, readEnsemble } from "../../../../../cli/lib/connect/which_server/running_ensemble.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 test.each([
   ["127.0.0.1:3181", true],

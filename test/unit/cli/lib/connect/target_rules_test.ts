@@ -17,7 +17,7 @@ import {
   decideTargetData,
   singleDataDir,
 } from "../../../../../cli/lib/server_data/look_back/data_rules.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 
 /** Gives one of the values, and the same one whenever the name is asked again. */
 type Choose = <const Value>(name: string, ...values: Value[]) => Value;

@@ -6,7 +6,7 @@ import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { loadCommands } from "../../../../../cli/command_table.ts";
 import { splitLine } from "../../../../../cli/shell/words.ts";
 import { collectPrinted } from "../../../../kit/printed.ts";
-import { pickCases, slowTest } from "../../../../kit/quick_run.ts";
+import { pickCases, slowTest } from "../../../../kit/runner/quick_run.ts";
 import { run } from "../../_run.ts";
 
 function listCommands(commands: readonly CommandUnknownOpts[]): CommandUnknownOpts[] {

@@ -7,7 +7,7 @@ import {
   findListener,
   findPortOwner,
 } from "../../../../../cli/lib/kit/process/port_owner.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const header =
   "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n";

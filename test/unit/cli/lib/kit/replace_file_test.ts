@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { replaceFile, writeAtomically } from "../../../../../cli/lib/kit/files/replace_file.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 test("a file with a name of 255 characters is written and replaced", () => {
   const [directory, name] = [makeTempDir(), "a".repeat(255)];

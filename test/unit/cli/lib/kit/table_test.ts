@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Style } from "../../../../../cli/lib/kit/text/style.ts";
 import { formatTableLines, truncateToWidth } from "../../../../../cli/lib/kit/text/table.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 
 const columns = [
   { title: "name" },

@@ -6,9 +6,9 @@ import {
   showTime,
   type TimeUse,
 } from "../../../../../cli/lib/kit/text/times.ts";
-import { Chance } from "../../../../kit/chance.ts";
+import { Chance } from "../../../../kit/memory/chance.ts";
 import { collectPrinted } from "../../../../kit/printed.ts";
-import { countCases } from "../../../../kit/quick_run.ts";
+import { countCases } from "../../../../kit/runner/quick_run.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
 
 const now = new Date(2026, 11, 21, 10, 30, 15);

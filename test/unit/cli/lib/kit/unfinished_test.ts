@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { runProcessSync } from "../../../../kit/process.ts";
+import { runProcessSync } from "../../../../kit/processes/process.ts";
 
 function runUntilEnd(work: string) {
   const file = import.meta.resolve("../../../../../cli/lib/kit/process/unfinished.ts");

@@ -10,7 +10,7 @@ import {
 } from "../../../../../cli/lib/local_ensemble/ensemble_directory.ts";
 import { readPid } from "../../../../../cli/lib/connect/which_server/running_ensemble.ts";
 import { planLayout, withBasePort } from "../../../../../cli/lib/local_ensemble/layout.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const two = planLayout({ voters: 2, observers: 0, basePort: 2181 });
 let scratch = "";

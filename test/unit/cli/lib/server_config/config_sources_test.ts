@@ -6,7 +6,7 @@ import { CliError, ExitCode } from "../../../../../cli/lib/kit/errors.ts";
 import { defineServerCommand } from "../../../../../cli/server/command.ts";
 import { configFlags } from "../../../../../cli/lib/server_config/server_flags.ts";
 import { ConfigError, loadServerConfig } from "../../../../../src/config/zoo_cfg.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 describe("the flags of zoon server", () => {
   test("stand for the keys that the command knows", () => {

@@ -4,7 +4,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findProcessUsingData } from "../../../../../cli/lib/server_data/data_user.ts";
 import { findStorage } from "../../../../../cli/lib/server_data/server_storage.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const scratch = makeTempDir();
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { Progress } from "../../../../../cli/lib/kit/text/progress.ts";
 import { withReadProgress } from "../../../../../cli/lib/server_data/reading_progress.ts";
-import { MemoryDisk } from "../../../../kit/memory_disk.ts";
+import { MemoryDisk } from "../../../../kit/memory/memory_disk.ts";
 
 test("a long read shows how much of the file was read, and its line goes with the file", () => {
   const memory = new MemoryDisk();

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findStorage } from "../../../../../cli/lib/server_data/server_storage.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 test("an archive that is named in place of a data directory is no wrong zoo.cfg", () => {
   const directory = makeTempDir();

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chooseMemberDataDir } from "../../../../../cli/lib/server_data/look_back/target_data.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 test("the directory of a local ensemble stands for the server that wrote last", () => {
   const directory = join(makeTempDir(), "name [with] *");

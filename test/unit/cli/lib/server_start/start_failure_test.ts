@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { explainListenError } from "../../../../../cli/lib/server_start/start_failure.ts";
 import { ListenError } from "../../../../../src/base/network.ts";
-import { load } from "../../../../kit/load_config.ts";
+import { load } from "../../../../kit/config/load_config.ts";
 
 const { config } = load({ cfg: "dataDir=/data\nclientPort=40000\n" });
 const busy = new ListenError("EADDRINUSE", "busy", { host: "::", port: 40000 });

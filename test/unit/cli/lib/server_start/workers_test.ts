@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
 import { readWorkers } from "../../../../../cli/lib/server_start/workers.ts";
-import { load } from "../../../../kit/load_config.ts";
+import { load } from "../../../../kit/config/load_config.ts";
 
 const flags = { logLevel: "info", logFormat: "text" } as const;
 const alone = load({ cfg: "dataDir=/d\nclientPort=2181" }).config;

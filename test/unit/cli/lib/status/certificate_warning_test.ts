@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { statusOf } from "../../../../kit/status.ts";
+import { statusOf } from "../../../../kit/serving/status.ts";
 import { plain } from "../../../../../cli/lib/kit/text/style.ts";
 import { readReplies } from "../../../../../cli/lib/status/server_evidence.ts";
 import { formatStatus } from "../../../../../cli/lib/status/status_text.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { findDigestMismatches } from "../../../../../cli/lib/status/digest_findings.ts";
 import { addCountTrend, watchMismatchCounts } from "../../../../../cli/lib/status/mismatch_count.ts";
 import { readReplies, type ServerEvidence } from "../../../../../cli/lib/status/server_evidence.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 
 /** @param replies `MISMATCHES/WRITES` of each reply to `mntr`. The zxid advances with each. */
 function watch(replies: string, mode = "follower", hash = ""): ServerEvidence {

@@ -5,7 +5,7 @@ import { formatStatus } from "../../../../../cli/lib/status/status_text.ts";
 import { loginRemedy } from "../../../../../src/admin/handshake_text.ts";
 import { formatFaultLines, srvr } from "../../../../../src/admin/words/stat.ts";
 import { notServing } from "../../../../../src/admin/refusal_text.ts";
-import { statusOf } from "../../../../kit/status.ts";
+import { statusOf } from "../../../../kit/serving/status.ts";
 
 const reason = "the certificate of CN=zk3 is not valid here: certificate has expired";
 const ensemble = { peerState: "leading", quorumSize: 3, failedHandshakes: [{ address: "10.0.0.3", reason }] };

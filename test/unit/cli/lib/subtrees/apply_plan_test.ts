@@ -2,8 +2,8 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { parseAcl } from "../../../../../cli/lib/kit/text/acl_text.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
-import { isQuickRun, pickCases, slowTest } from "../../../../kit/quick_run.ts";
-import { makeTempPath } from "../../../../kit/temporary.ts";
+import { isQuickRun, pickCases, slowTest } from "../../../../kit/runner/quick_run.ts";
+import { makeTempPath } from "../../../../kit/processes/temporary.ts";
 import type { Fate } from "../../memory_server.ts";
 import { entryFor, ImportServer, inflateWrites, open, saveJson, type Znodes } from "./imports.ts";
 

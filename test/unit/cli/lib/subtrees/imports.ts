@@ -5,8 +5,8 @@ import { writeFileSync } from "node:fs";
 import { parseAcl } from "../../../../../cli/lib/kit/text/acl_text.ts";
 import { showAcl } from "../../../../../cli/lib/subtrees/acls.ts";
 import { WriteSizes } from "../../../../../cli/lib/subtrees/plans/write_sizes.ts";
-import { pathsIn } from "../../../../kit/pipeline.ts";
-import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
+import { pathsIn } from "../../../../kit/serving/pipeline.ts";
+import { makeTempDir, makeTempPath } from "../../../../kit/processes/temporary.ts";
 import { type MemoryClientOptions, MemoryServer } from "../../memory_server.ts";
 import { shellOn } from "../../shell/shell_on.ts";
 

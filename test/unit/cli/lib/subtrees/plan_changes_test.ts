@@ -4,9 +4,9 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { planChanges } from "../../../../../cli/lib/subtrees/plans/plan_changes.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 import { entryFor, ImportServer, open, saveJson, type Znodes } from "./imports.ts";
-import { pickCases } from "../../../../kit/quick_run.ts";
+import { pickCases } from "../../../../kit/runner/quick_run.ts";
 
 const ci = entryFor("ci:x");
 const asCi = { logins: ["ci:x"] };

@@ -1,6 +1,6 @@
 /** Writes subtrees into a server, as `zoon undelete` and `zoon restore` do. */
 import { expect, test } from "bun:test";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 import type { Change } from "../../../../../cli/lib/subtrees/plans/plan.ts";
 import {
   applyRestore,

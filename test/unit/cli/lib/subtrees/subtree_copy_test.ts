@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { nextSequenceNumber } from "../../../../../cli/lib/subtrees/sequence_counters.ts";
 import { readSubtree } from "../../../../../cli/lib/subtrees/subtree_copy.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
-import { makeTempPath } from "../../../../kit/temporary.ts";
+import { makeTempPath } from "../../../../kit/processes/temporary.ts";
 import { ImportServer, inflateWrites, type Znodes } from "./imports.ts";
 
 const source: Znodes = { "/app": [""], "/app/a": ["1"], "/app/z": ["2"] };

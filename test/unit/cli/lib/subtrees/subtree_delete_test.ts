@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { deleteSubtree } from "../../../../../cli/lib/subtrees/subtree_delete.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 import { entryFor, ImportServer, type Znodes } from "./imports.ts";
 
 const { signal } = new AbortController();

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { planDirectory, writeDirectory } from "../../../../../cli/lib/subtrees/export_directory.ts";
 import { readDirectory } from "../../../../../cli/lib/subtrees/subtree_directory.ts";
 import { expectFailure } from "../../../../kit/failure.ts";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 const top = makeTempDir();
 const { signal } = new AbortController();

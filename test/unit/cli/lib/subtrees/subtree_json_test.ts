@@ -2,8 +2,8 @@ import { expect, test } from "bun:test";
 import { parseJson } from "../../../../../cli/lib/kit/text/json_errors.ts";
 import { subtreeFromJson, subtreeToJson } from "../../../../../cli/lib/subtrees/subtree_json.ts";
 import { openAcl } from "../../../../../mod.ts";
-import { Chance } from "../../../../kit/chance.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { Chance } from "../../../../kit/memory/chance.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 
 const fileWith = (znode: string) =>
   Buffer.from(`{"format": "zoon subtree", "version": 1, "path": "/a",\n"znode":\n${znode}\n}`);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 import { NoNodeError } from "../../../../../mod.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../../../../cli/lib/subtrees/subtree.ts";
 import { walk as walkFrom } from "../../../../../cli/lib/subtrees/walk.ts";

@@ -2,7 +2,7 @@ import { describe, expect, spyOn, test } from "bun:test";
 import * as sequenceCounters from "../../../../../cli/lib/subtrees/sequence_counters.ts";
 import type { ZooKeeper } from "../../../../../mod.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
-import { makeTempPath } from "../../../../kit/temporary.ts";
+import { makeTempPath } from "../../../../kit/processes/temporary.ts";
 import type { MemoryClientOptions } from "../../memory_server.ts";
 import { entryFor, ImportServer, inflateWrites, saveJson, type Znodes } from "./imports.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { ProcessGroups } from "../../../../../cli/lib/user_command/process_groups.ts";
 import { readProcessStat } from "../../../../../src/io/process/system_file.ts";
-import { startProcess } from "../../../../kit/process.ts";
+import { startProcess } from "../../../../kit/processes/process.ts";
 import { until } from "../../../../kit/wait.ts";
 
 test.skipIf(process.platform !== "linux")(

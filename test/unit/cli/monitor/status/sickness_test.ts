@@ -10,9 +10,9 @@ import {
   parseFourLetterWhitelist,
 } from "../../../../../src/admin/four_letter_words.ts";
 import type { SicknessStatus, StatusView } from "../../../../../src/admin/status_view.ts";
-import { runProcess } from "../../../../kit/process.ts";
-import { statusOf } from "../../../../kit/status.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { runProcess } from "../../../../kit/processes/process.ts";
+import { statusOf } from "../../../../kit/serving/status.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 
 const main = join(import.meta.dir, "../../../../../cli/main.ts");
 const listeners: Server[] = [];

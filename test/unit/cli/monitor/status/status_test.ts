@@ -1,10 +1,10 @@
 /** `zoon status` as a process, against servers that answer as a test says. */
 import { afterAll, describe, expect } from "bun:test";
-import { makeTempDir } from "../../../../kit/temporary.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
-import { runProcess } from "../../../../kit/process.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { runProcess } from "../../../../kit/processes/process.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 
 const main = join(import.meta.dir, "../../../../../cli/main.ts");
 const cwd = makeTempDir();

@@ -6,9 +6,9 @@ import { buildProgram } from "../../../../../cli/lib/kit/command_line/program.ts
 import { readBashLine } from "../../../../../cli/setup/completion/bash_line.ts";
 import { readWords } from "../../../../../cli/setup/completion/read_words.ts";
 import { findExpectedShellWord } from "../../../../../cli/shell/command.ts";
-import { runProcessSync } from "../../../../kit/process.ts";
-import { makeTempDir, makeTempPath } from "../../../../kit/temporary.ts";
-import { slowTest } from "../../../../kit/quick_run.ts";
+import { runProcessSync } from "../../../../kit/processes/process.ts";
+import { makeTempDir, makeTempPath } from "../../../../kit/processes/temporary.ts";
+import { slowTest } from "../../../../kit/runner/quick_run.ts";
 
 const main = join(import.meta.dir, "../../../../../cli/main.ts");
 const zoon = (...words: string[]) => runProcessSync([process.execPath, main, ...words]);

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { buildContainerFiles } from "../../../../../cli/setup/container/variables.ts";
 import { Variables } from "../../../../../cli/setup/container/variable_reader.ts";
 import { readJavaFlags } from "../../../../../src/config/java_flags.ts";
-import { load } from "../../../../kit/load_config.ts";
+import { load } from "../../../../kit/config/load_config.ts";
 import { parseJaas } from "../../../../../src/config/jaas.ts";
 
 const variablesOf = (values: Record<string, string>) =>
