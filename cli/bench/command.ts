@@ -1,17 +1,9 @@
-import { Command, Option } from "@commander-js/extra-typings";
+import { Command } from "@commander-js/extra-typings";
 import { withTlsFlags } from "../lib/connect/tls_flags.ts";
-import { parseDurationFlag } from "../lib/kit/command_line/flags.ts";
 import { CommandWithHints } from "./first_guesses.ts";
 import { checkRates } from "./flags.ts";
-import {
-  defineFlags,
-  htmlOption,
-  jsonOption,
-  markdownOption,
-  serverOption,
-  serversOption,
-  slowerOption,
-} from "./options.ts";
+import { benchFlagRows, defineFlags } from "./options.ts";
+import { argument, choice, duration, type FlagRows, withFlags } from "../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Examples:
@@ -44,27 +36,25 @@ Example:
 
 Manual: zoon help guide bench`;
 
+const loads = Object.keys(checkRates) as (keyof typeof checkRates)[];
+
+const checkFlagRows = {
+  server: benchFlagRows.server,
+  servers: benchFlagRows.servers,
+  load: {
+    value: choice("size", loads),
+    default: "s",
+    about: `requests per second: ${Object.values(checkRates).join(", ")}`,
+  },
+  duration: { value: duration, default: "30s", about: "how long to measure, after 1 s of warm-up" },
+  json: benchFlagRows.json,
+  markdown: benchFlagRows.markdown,
+  html: benchFlagRows.html,
+} satisfies FlagRows;
+
 function defineCheck() {
-  const loads = Object.keys(checkRates) as (keyof typeof checkRates)[];
-  return withTlsFlags(new CommandWithHints("check"))
+  return withFlags(withTlsFlags(new CommandWithHints("check")), checkFlagRows)
     .description("Run a fixed load and print PASS or FAIL for each limit.")
-    .addOption(serverOption())
-    .addOption(serversOption())
-    .addOption(
-      new Option("--load <size>", `requests per second: ${Object.values(checkRates).join(", ")}`).choices(
-        loads,
-      )
-        .default("s" as const),
-    )
-    .addOption(
-      new Option("--duration <time>", "how long to measure, after 1 s of warm-up").argParser(
-        parseDurationFlag,
-      )
-        .default(30_000, "30s"),
-    )
-    .addOption(jsonOption())
-    .addOption(markdownOption())
-    .addOption(htmlOption())
     .addHelpText("after", checkMore)
     .action(async (flags) => {
       const { runCheck } = await import("./run_check.ts");
@@ -80,15 +70,18 @@ Example:
 
 Manual: zoon help guide bench`;
 
+const compareFlagRows = {
+  "fail-if-slower": benchFlagRows["fail-if-slower"],
+  json: benchFlagRows.json,
+  markdown: benchFlagRows.markdown,
+  html: benchFlagRows.html,
+} satisfies FlagRows;
+
 function defineCompare() {
-  return new CommandWithHints("compare")
+  return withFlags(new CommandWithHints("compare"), compareFlagRows)
     .description("Report whether two saved runs differ.")
-    .argument("<before>", "the baseline run (A)")
-    .argument("<after>", "the run to evaluate (B)")
-    .addOption(slowerOption())
-    .addOption(jsonOption())
-    .addOption(markdownOption())
-    .addOption(htmlOption())
+    .addArgument(argument("<before>", "file", "the baseline run (A)"))
+    .addArgument(argument("<after>", "file", "the run to evaluate (B)"))
     .addHelpText("after", compareMore)
     .action(async (before, after, flags) => {
       const { runCompare } = await import("./run_compare.ts");

@@ -1,16 +1,15 @@
 /** Recognizes common mistakes in the arguments of `zoon bench`, and suggests the correct command line. */
-import { Command, type ErrorOptions } from "@commander-js/extra-typings";
+import { Command, type CommandUnknownOpts, InvalidArgumentError } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { parseDuration } from "../lib/kit/command_line/flags.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { votersMax } from "../lib/local_ensemble/ensemble_limits.ts";
-import { listFlags } from "./flags.ts";
 import { parseMix } from "./load/operations.ts";
 import { joinWords } from "./report/names.ts";
+import { getValue } from "../lib/kit/command_line/flag_rows.ts";
 
 const printers = ["--json", "--csv", "--markdown"];
-const flagsWithCommas = [...listFlags, "--mix", "--goal", "--fault"];
 
 const isReport = (word = "") => /^[^:]*\.json$/i.test(word);
 
@@ -44,14 +43,6 @@ export class CommandWithHints extends Command {
       if (hint !== undefined) this.error(`error: ${hint}`);
     }
     return parsed;
-  }
-
-  /** If a flag that takes one value was given a list, names the flags that take lists. */
-  override error(message: string, options?: ErrorOptions): never {
-    const [, flag] = /^error: option '(--[\w-]+) <\w+>' argument '[^']*,/.exec(message) ?? [];
-    const isMisplacedList = this.name() === "bench" && flag !== undefined && !flagsWithCommas.includes(flag);
-    const hint = isMisplacedList ? ` ${flag} takes one value. Only ${joinWords(listFlags)} take a list.` : "";
-    return super.error(message + hint, options);
   }
 
   #suggestCorrection(
@@ -100,4 +91,25 @@ export class CommandWithHints extends Command {
     return flag &&
       `put the servers after ${flag}. Use: ${line(words.toSpliced(words.indexOf(excess[0]), 0, flag))}`;
   }
+}
+
+/** If a flag that takes one value refuses a list, the error names the flags that take lists. */
+export function explainMisplacedLists<C extends CommandUnknownOpts>(command: C): C {
+  const lists = command.options.filter((option) => getValue(option)?.isList).map(({ long }) => long!);
+  for (const option of command.options) {
+    const { parseArg, long } = option;
+    // The values of --mix, and of the flags that may be repeated, have commas of their own.
+    if (parseArg === undefined || [...lists, "--mix"].includes(long!) || getValue(option)!.repeats) continue;
+    option.argParser((text, earlier) => {
+      try {
+        return parseArg.call(option, text, earlier);
+      } catch (error) {
+        const hint = text.includes(",")
+          ? ` ${long} takes one value. Only ${joinWords(lists)} take a list.`
+          : "";
+        throw new InvalidArgumentError((error as Error).message + hint);
+      }
+    });
+  }
+  return command;
 }

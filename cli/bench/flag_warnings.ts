@@ -1,7 +1,8 @@
 /** Warns about flags that probably do not do what the user meant. */
 import { hasValues, type MixPart, mustRunAlone, needsKeys } from "./load/operations.ts";
-import { type BenchFlags, defineFlags } from "./options.ts";
+import { benchFlagRows, type BenchFlags } from "./options.ts";
 import { joinWords } from "./report/names.ts";
+import type { FlagRows } from "../lib/kit/command_line/flag_rows.ts";
 
 export function warnAboutUnusedFlags(flags: BenchFlags, mix: readonly MixPart[]): string[] {
   const operations = mix.map(({ operation }) => operation);
@@ -37,9 +38,8 @@ export function warnIfThousandsSeparator(flag: string, labels: readonly string[]
 }
 
 function accepts(flag: string, value: string): boolean {
-  const option = defineFlags().options.find((each) => each.name() === flag)!;
   try {
-    option.parseArg!(value, undefined);
+    (benchFlagRows as FlagRows)[flag].value!.read!(value);
     return true;
   } catch {
     return false;

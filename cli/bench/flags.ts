@@ -13,6 +13,7 @@ import { warnOnce } from "../lib/kit/output.ts";
 import { findTimeWarning } from "../lib/kit/command_line/value_warnings.ts";
 import { votersMax } from "../lib/local_ensemble/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
+import type { Value } from "../lib/kit/command_line/flag_rows.ts";
 
 export interface SizeRange {
   readonly min: number;
@@ -52,22 +53,12 @@ export function createCountParser(max: number): (text: string) => number {
   };
 }
 
-/** The flags that take a list of values to compare. */
-export const listFlags = [
-  "--servers",
-  "--observers",
-  "--fsync-delay",
-  "--network-delay",
-  "--vary",
-  "--value-size",
-  "--keys",
-  "--connections",
-  "--in-flight",
-  "--rate",
-];
-
 /** The parsed values of a list flag. `typed` holds their original text. */
 export type List<T> = readonly T[] & { readonly typed?: readonly string[] };
+
+export function listOf<T>({ name, kind, read }: Value<T>): Value<List<T>> {
+  return { name, kind, isList: true, read: createListParser(read!) };
+}
 
 /** @returns A parser of one value or a comma-separated list. */
 export function createListParser<T>(read: (text: string) => T): (text: string) => List<T> {
@@ -99,8 +90,13 @@ export const parseFsyncDelay = createDelayParser(fsyncDelayMs.max);
 /** The limit is above any round trip on Earth. */
 export const parseNetworkDelay = createDelayParser(500);
 
+interface Vary {
+  readonly key: string;
+  readonly values: readonly string[];
+}
+
 /** Parses a zoo.cfg key and the values to compare, such as `forceSync=yes,no`. */
-export function parseVaryFlag(text: string, earlier?: unknown): { key: string; values: readonly string[] } {
+export function parseVaryFlag(text: string, earlier?: Vary): Vary {
   if (earlier !== undefined) {
     throw new InvalidArgumentError("A run can vary only one key. Use --set for the others.");
   }

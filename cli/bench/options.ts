@@ -1,13 +1,11 @@
 /** The flags of `zoon bench`. `flags.ts` reads their values. */
-import { Option } from "@commander-js/extra-typings";
-import { collect, createWholeNumberParser, parseDurationFlag } from "../lib/kit/command_line/flags.ts";
 import { ensembleDirWithoutFlag } from "../lib/connect/which_server/default_directories.ts";
 import { withTlsFlags } from "../lib/connect/tls_flags.ts";
 import { basePortMax, observersMax } from "../lib/local_ensemble/ensemble_limits.ts";
-import { CommandWithHints } from "./first_guesses.ts";
+import { CommandWithHints, explainMisplacedLists } from "./first_guesses.ts";
 import {
   createCountParser,
-  createListParser,
+  listOf,
   parseFaultFlag,
   parseFraction,
   parseFsyncDelay,
@@ -22,167 +20,170 @@ import {
 } from "./flags.ts";
 import { connectionsMax, inFlightMax, keyCountMax, workersMax } from "./load/layout.ts";
 import { operationNames } from "./load/operations.ts";
+import {
+  choice,
+  directory,
+  duration,
+  file,
+  type FlagRows,
+  type FlagValues,
+  hosts,
+  setting,
+  wholeNumber,
+  withFlags,
+} from "../lib/kit/command_line/flag_rows.ts";
 
-export const serverOption = () =>
-  new Option("-s, --server <hosts>", "servers to benchmark: host:port,host:port…/chroot");
-export const serversOption = () =>
-  new Option("--servers <n>", "start a temporary ensemble of this size, and benchmark it").argParser(
-    createListParser(parseServerCount),
-  ).conflicts("server");
-export const jsonOption = () => new Option("--json", "print one JSON object").conflicts(["csv", "markdown"]);
-export const markdownOption = () => new Option("--markdown", "print the report in Markdown").conflicts("csv");
-export const htmlOption = () =>
-  new Option("--html <file>", "also write a self-contained HTML page with charts");
-export const slowerOption = () =>
-  new Option(
-    "--fail-if-slower <percent>",
-    "exit with code 1 if a variant is this much slower than the first (such as 10%), or 3 if inconclusive",
-  )
-    .argParser(parsePercentFlag);
+const count = (max: number) => ({ name: "n", kind: "number", read: createCountParser(max) } as const);
 
-export type BenchFlags = Readonly<ReturnType<ReturnType<typeof defineFlags>["opts"]>>;
+const serverRows = {
+  server: { short: "s", value: hosts, about: "servers to benchmark: host:port,host:port…/chroot" },
+} satisfies FlagRows;
 
-/** Defines the flags. Their defaults are set in `question.ts`, because some depend on other flags. */
-export function defineFlags() {
-  return withTlsFlags(new CommandWithHints("bench"))
-    .description("Benchmark any ZooKeeper server.")
-    .usage("[options] | <command>")
-    .addOption(serverOption())
-    .optionsGroup("Questions:")
-    .option(
-      "--goal <limits>",
-      "find the highest rate that meets these limits, such as 'p99<5ms'; with --rate, only check them",
-      parseGoalFlag,
-    )
-    .option(
-      "--against <hosts>",
-      "also benchmark these servers (B), in alternating rounds, and report whether they differ",
-    )
-    .option(
-      "--rounds <n>",
+const questionRows = {
+  goal: {
+    value: { name: "limits", kind: "text", repeats: true, read: parseGoalFlag },
+    about: "find the highest rate that meets these limits, such as 'p99<5ms'; with --rate, only check them",
+  },
+  against: {
+    value: hosts,
+    about: "also benchmark these servers (B), in alternating rounds, and report whether they differ",
+  },
+  rounds: {
+    value: wholeNumber(1, 1000),
+    about:
       "times to run each load (default: 1; up to 10 within --duration for a list; 3 to 30 with --against)",
-      createWholeNumberParser(1, 1000),
-    )
-    .addOption(slowerOption())
-    .option(
-      "--fault <fault>",
+  },
+  "fail-if-slower": {
+    value: { name: "percent", kind: "text", read: parsePercentFlag },
+    about:
+      "exit with code 1 if a variant is this much slower than the first (such as 10%), or 3 if inconclusive",
+  },
+  fault: {
+    value: { name: "fault", kind: "text", repeats: true, read: parseFaultFlag },
+    about:
       "kill, stop, pause, cut or slow a server, as in pause:leader@3s+2s, or 'run:COMMAND@3s'; may be repeated",
-      parseFaultFlag,
-    )
-    .option("--kill-leader", "kill the leader halfway through the run")
-    .optionsGroup(
-      "Local servers (to compare values, give a list such as 3,5 to --servers,\n--observers, --fsync-delay or --network-delay):",
-    )
-    .addOption(serversOption())
-    .option(
-      "--observers <n>",
-      "add non-voting servers (default: 0)",
-      createListParser(createWholeNumberParser(0, observersMax)),
-    )
-    .option(
-      "--fsync-delay <time>",
-      "add this delay to each fsync, such as 2ms",
-      createListParser(parseFsyncDelay),
-    )
-    .option(
-      "--network-delay <time>",
-      "add this round trip between the servers, such as 2ms",
-      createListParser(parseNetworkDelay),
-    )
-    .option("--set <key=value>", "set a zoo.cfg key; may be repeated", collect)
-    .option("--vary <key=values>", "compare values of a zoo.cfg key, such as forceSync=yes,no", parseVaryFlag)
-    .option(
-      "--base-port <port>",
-      "first client port (default: free ports)",
-      createWholeNumberParser(0, basePortMax),
-    )
-    .option(
-      "--data-dir <dir>",
+  },
+  "kill-leader": { about: "kill the leader halfway through the run" },
+} satisfies FlagRows;
+
+const localServerHeading =
+  "Local servers (to compare values, give a list such as 3,5 to --servers,\n--observers, --fsync-delay or --network-delay):";
+
+const localServerRows = {
+  servers: {
+    value: listOf({ name: "n", kind: "number", read: parseServerCount }),
+    conflicts: ["server"],
+    about: "start a temporary ensemble of this size, and benchmark it",
+  },
+  observers: {
+    value: listOf(wholeNumber(0, observersMax)),
+    about: "add non-voting servers (default: 0)",
+  },
+  "fsync-delay": {
+    value: listOf({ name: "time", kind: "time", read: parseFsyncDelay }),
+    about: "add this delay to each fsync, such as 2ms",
+  },
+  "network-delay": {
+    value: listOf({ name: "time", kind: "time", read: parseNetworkDelay }),
+    about: "add this round trip between the servers, such as 2ms",
+  },
+  set: { value: setting, about: "set a zoo.cfg key; may be repeated" },
+  vary: {
+    value: { name: "key=values", kind: "text", isList: true, read: parseVaryFlag },
+    about: "compare values of a zoo.cfg key, such as forceSync=yes,no",
+  },
+  "base-port": {
+    value: wholeNumber(0, basePortMax, "port"),
+    about: "first client port (default: free ports)",
+  },
+  "data-dir": {
+    value: directory,
+    about:
       `directory for the servers' files or, without --servers, of a running ensemble (default: ${ensembleDirWithoutFlag})`,
-    )
-    .optionsGroup(
-      "Load (to compare values, give a list such as 1,10,1k to --value-size, --keys,\n--connections, --in-flight or --rate):",
-    )
-    .addOption(
-      new Option(
-        "--mix <parts>",
-        `weights of operations (default: get=10,set=1): ${operationNames.join(", ")}`,
-      ).argParser(parseMixFlag)
-        .conflicts("readRatio"),
-    )
-    .option(
-      "--read-ratio <part>",
-      "run only gets and sets, with this fraction of gets (0 to 1)",
-      parseFraction,
-    )
-    .option(
-      "--value-size <bytes>",
-      "znode data size, or a range of sizes (default: 100)",
-      createListParser(parseSizeRange),
-    )
-    .option(
-      "--keys <n>",
-      "number of znodes to read and write (default: 1000)",
-      createListParser(createCountParser(keyCountMax)),
-    )
-    .addOption(
-      new Option("--distribution <name>", "how znodes are chosen (default: uniform)").choices(
-        ["uniform", "zipf"] as const,
-      ),
-    )
-    .option(
-      "--depth <n>",
-      "levels of parent znodes above the keys (default: 1)",
-      createWholeNumberParser(1, 50),
-    )
-    .option(
-      "--connections <n>",
-      "total sessions across all servers (default: 50)",
-      createListParser(createCountParser(connectionsMax)),
-    )
-    .option(
-      "--in-flight <n>",
-      "requests in flight per connection (default: 1; automatic with --goal)",
-      createListParser(createCountParser(inFlightMax)),
-    )
-    .option(
-      "--rate <n>",
-      "requests per second on a fixed schedule (default: closed loop)",
-      createListParser(createCountParser(rateMax)),
-    )
-    .option(
-      "--duration <time>",
-      "how long to measure (default: 10s; 3s for a round of --against or a step of --goal)",
-      parseDurationFlag,
-    )
-    .addOption(
-      new Option("--ops <n>", "measure this many requests, not a fixed time").argParser(
-        createCountParser(1e12),
-      )
-        .conflicts(
-          "duration",
-        ),
-    )
-    .option(
-      "--warmup <time>",
-      "how long to run the load before measuring (default: 1s; 500ms in a --goal search)",
-      parseDurationFlag,
-    )
-    .option(
-      "--workers <n>",
-      "processes that generate the load (default: 1)",
-      createWholeNumberParser(1, workersMax),
-    )
-    .option("--session-timeout <time>", "session timeout to request (default: 10s)", parseDurationFlag)
-    .option(
-      "--seed <n>",
-      "seed of the random choices (default: random)",
-      createWholeNumberParser(0, 2 ** 32 - 1),
-    )
-    .optionsGroup("Output:")
-    .addOption(jsonOption())
-    .option("--csv", "print one CSV row per operation")
-    .addOption(markdownOption())
-    .addOption(htmlOption())
-    .option("--ticks", "print a JSON object each second on stdout; a text report then goes to stderr");
+  },
+} satisfies FlagRows;
+
+const loadHeading =
+  "Load (to compare values, give a list such as 1,10,1k to --value-size, --keys,\n--connections, --in-flight or --rate):";
+
+const loadRows = {
+  mix: {
+    value: { name: "parts", kind: "text", read: parseMixFlag },
+    conflicts: ["read-ratio"],
+    about: `weights of operations (default: get=10,set=1): ${operationNames.join(", ")}`,
+  },
+  "read-ratio": {
+    value: { name: "part", kind: "text", read: parseFraction },
+    about: "run only gets and sets, with this fraction of gets (0 to 1)",
+  },
+  "value-size": {
+    value: listOf({ name: "bytes", kind: "number", read: parseSizeRange }),
+    about: "znode data size, or a range of sizes (default: 100)",
+  },
+  keys: {
+    value: listOf(count(keyCountMax)),
+    about: "number of znodes to read and write (default: 1000)",
+  },
+  distribution: {
+    value: choice("name", ["uniform", "zipf"]),
+    about: "how znodes are chosen (default: uniform)",
+  },
+  depth: { value: wholeNumber(1, 50), about: "levels of parent znodes above the keys (default: 1)" },
+  connections: {
+    value: listOf(count(connectionsMax)),
+    about: "total sessions across all servers (default: 50)",
+  },
+  "in-flight": {
+    value: listOf(count(inFlightMax)),
+    about: "requests in flight per connection (default: 1; automatic with --goal)",
+  },
+  rate: {
+    value: listOf(count(rateMax)),
+    about: "requests per second on a fixed schedule (default: closed loop)",
+  },
+  duration: {
+    value: duration,
+    about: "how long to measure (default: 10s; 3s for a round of --against or a step of --goal)",
+  },
+  ops: {
+    value: count(1e12),
+    conflicts: ["duration"],
+    about: "measure this many requests, not a fixed time",
+  },
+  warmup: {
+    value: duration,
+    about: "how long to run the load before measuring (default: 1s; 500ms in a --goal search)",
+  },
+  workers: { value: wholeNumber(1, workersMax), about: "processes that generate the load (default: 1)" },
+  "session-timeout": { value: duration, about: "session timeout to request (default: 10s)" },
+  seed: { value: wholeNumber(0, 2 ** 32 - 1), about: "seed of the random choices (default: random)" },
+} satisfies FlagRows;
+
+const outputRows = {
+  json: { conflicts: ["csv", "markdown"], about: "print one JSON object" },
+  csv: { about: "print one CSV row per operation" },
+  markdown: { conflicts: ["csv"], about: "print the report in Markdown" },
+  html: { value: file, about: "also write a self-contained HTML page with charts" },
+  ticks: { about: "print a JSON object each second on stdout; a text report then goes to stderr" },
+} satisfies FlagRows;
+
+/** Their defaults are set in `question.ts`, because some depend on other flags. */
+export const benchFlagRows = {
+  ...serverRows,
+  ...questionRows,
+  ...localServerRows,
+  ...loadRows,
+  ...outputRows,
+};
+
+export type BenchFlags = FlagValues<typeof benchFlagRows>;
+
+export function defineFlags() {
+  const command = withFlags(withTlsFlags(new CommandWithHints("bench")), serverRows)
+    .description("Benchmark any ZooKeeper server.")
+    .usage("[options] | <command>");
+  const withQuestions = withFlags(command.optionsGroup("Questions:"), questionRows);
+  const withServers = withFlags(withQuestions.optionsGroup(localServerHeading), localServerRows);
+  const withLoad = withFlags(withServers.optionsGroup(loadHeading), loadRows);
+  return explainMisplacedLists(withFlags(withLoad.optionsGroup("Output:"), outputRows));
 }

@@ -1,7 +1,14 @@
-import { Option } from "@commander-js/extra-typings";
-import { createClientCommand, serversHelp } from "../lib/connect/client_flags.ts";
-import { collect, createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
+import { type ClientFlags, createClientCommand, serversHelp } from "../lib/connect/client_flags.ts";
 import { runningDataDirHelp } from "../lib/local_ensemble/server_actions.ts";
+import {
+  directory,
+  file,
+  type FlagRows,
+  type FlagValues,
+  port,
+  repeated,
+  text,
+} from "../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Prints the console's URL and serves the page until Ctrl-C. The page loads nothing from other sites. The console sends requests to
@@ -25,27 +32,40 @@ Examples:
   $ zoon console --write --port 8080
   $ zoon console -s zk1:2181,zk2:2181,zk3:2181`;
 
+const flagRows = {
+  port: { value: port, default: "0", about: "port to listen on; 0 picks a free port" },
+  host: { value: text("address", "address"), default: "127.0.0.1", about: "address to listen on" },
+  "host-name": {
+    value: repeated(text("name")),
+    about: "another host name that browsers may use; may be repeated",
+  },
+  https: { value: file, about: "serve the page over HTTPS, with the key and certificate in this file" },
+  "password-file": { value: file, about: "require the password stored in this file" },
+  login: {
+    value: text("znode", "znode"),
+    about: "require login as a ZooKeeper user who can read this znode; ACLs apply",
+  },
+  write: { about: "let the page change znodes and local servers" },
+  "data-dir": { value: directory, about: runningDataDirHelp },
+  "log-dir": {
+    value: directory,
+    about: "a local server's data directory or zoo.cfg, used to show who changed a znode",
+  },
+  // For `zoon server --console`: the Unix socket to listen on, the one on which that server answers all
+  // four-letter words, and its dataDir if --log-dir holds only its txn logs.
+  socket: { value: text("path") },
+  words: { value: text("path") },
+  "snapshot-dir": { value: directory },
+  "print-deleted": { value: text("path") },
+  at: { value: { name: "zxid", kind: "number", read: Number } },
+} satisfies FlagRows;
+
+export type ConsoleFlags = ClientFlags & FlagValues<typeof flagRows>;
+
 /** `zoon console`: a web interface for inspecting an ensemble. */
 export function defineConsoleCommand() {
-  return createClientCommand("console")
+  return createClientCommand("console", flagRows)
     .description("Show znodes, servers and locks in the browser.")
-    .option("--port <port>", "port to listen on; 0 picks a free port", createWholeNumberParser(0, 65535), 0)
-    .option("--host <address>", "address to listen on", "127.0.0.1")
-    .option("--host-name <name>", "another host name that browsers may use; may be repeated", collect)
-    .option("--https <file>", "serve the page over HTTPS, with the key and certificate in this file")
-    .option("--password-file <file>", "require the password stored in this file")
-    .option("--login <znode>", "require login as a ZooKeeper user who can read this znode; ACLs apply")
-    .option("--write", "let the page change znodes and local servers")
-    .option("--data-dir <dir>", runningDataDirHelp)
-    .option(
-      "--log-dir <dir>",
-      "a local server's data directory or zoo.cfg, used to show who changed a znode",
-    )
-    .addOption(new Option("--socket <path>").hideHelp())
-    .addOption(new Option("--words <path>").hideHelp())
-    .addOption(new Option("--snapshot-dir <dir>").hideHelp())
-    .addOption(new Option("--print-deleted <path>").hideHelp())
-    .addOption(new Option("--at <zxid>").argParser(Number).hideHelp())
     .addHelpText("after", more)
     .action(async (flags) => {
       // With --print-deleted, this is the subprocess of a console: it prints a deleted subtree and exits.

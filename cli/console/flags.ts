@@ -1,31 +1,12 @@
 /** Reads the flags of `zoon console`. */
 import { existsSync } from "node:fs";
-import type { ClientFlags } from "../lib/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { isLoopback } from "./guard.ts";
 import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { requireValidPath } from "../lib/kit/znode_path.ts";
 import { normalizeText } from "../../src/base/text_files.ts";
 import { readWholeFile } from "../../src/io/disk/read_input.ts";
-
-export interface ConsoleFlags extends ClientFlags {
-  readonly port: number;
-  readonly host: string;
-  readonly hostName?: readonly string[];
-  /** File with the key and certificate of the page's port; undefined serves it without TLS. */
-  readonly https?: string;
-  readonly passwordFile?: string;
-  readonly login?: string;
-  readonly write?: true;
-  readonly dataDir?: string;
-  readonly logDir?: string;
-  /** The server's dataDir, if `logDir` holds only its txn logs. */
-  readonly snapshotDir?: string;
-  /** A Unix socket to listen on instead of a port. Used by `zoon server --console`. */
-  readonly socket?: string;
-  /** Unix socket on which the server that started this console answers all four-letter words. */
-  readonly words?: string;
-}
+import type { ConsoleFlags } from "./command.ts";
 
 /**
  * Checks the flags, and who may open the page. Without a password or a login only this machine may.

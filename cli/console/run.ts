@@ -17,13 +17,14 @@ import { describePortOwner, findPortOwner } from "../lib/kit/process/port_owner.
 import { expandServerNames, readConnectionString } from "../lib/connect/server_addresses.ts";
 import { onStopRequest } from "../lib/kit/process/stop_signals.ts";
 import { buildErrorResponse } from "./console_service.ts";
-import { checkAccessAndReadPassword, type ConsoleFlags } from "./flags.ts";
+import { checkAccessAndReadPassword } from "./flags.ts";
 import { findRefusal, tokenHeader } from "./guard.ts";
 import { routeFourLetterWordsToSocket } from "./own_words.ts";
 import { PageFiles } from "./page.ts";
 import { createFileFinder, findServers } from "./server_places.ts";
 import { openSites } from "./sites.ts";
 import { limits } from "../../src/base/limits.ts";
+import type { ConsoleFlags } from "./command.ts";
 
 /** Delay before answering a wrong password, so that guessing is slow. */
 const wrongPasswordMs = 500;

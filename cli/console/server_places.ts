@@ -7,8 +7,8 @@ import { findLeaderId, isServing } from "../lib/local_ensemble/server_view.ts";
 import { chooseTarget } from "../lib/connect/which_server/target.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { readEnsemble } from "../lib/connect/which_server/running_ensemble.ts";
-import type { ConsoleFlags } from "./flags.ts";
 import type { ServerFiles } from "./znode_history.ts";
+import type { ConsoleFlags } from "./command.ts";
 
 /** Finds the servers, and the directory of their local ensemble if they have one. */
 export async function findServers(

@@ -3,9 +3,9 @@ import { openClient } from "../../mod.ts";
 import { CliError } from "../lib/kit/errors.ts";
 import { openSession } from "../lib/connect/session.ts";
 import { ConsoleSite, type SiteOptions } from "./console_site.ts";
-import type { ConsoleFlags } from "./flags.ts";
 import { parseBasicAuth } from "./guard.ts";
 import { checkLoginPath, Logins, mayLogIn } from "./logins.ts";
+import type { ConsoleFlags } from "./command.ts";
 
 /** How long a login waits for a server. */
 const loginMaxMs = 5_000;

@@ -1,5 +1,6 @@
 import { Command } from "@commander-js/extra-typings";
 import { createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
+import { argument } from "../lib/kit/command_line/flag_rows.ts";
 
 /**
  * `zoon foreground`: becomes a command that has the terminal. Hidden from users; see
@@ -8,7 +9,7 @@ import { createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
 export function defineForegroundCommand() {
   return new Command("foreground")
     .description("Execute a program in the foreground of the terminal.")
-    .argument("<command...>", "program and its arguments")
+    .addArgument(argument("<command...>", "data", "program and its arguments"))
     .passThroughOptions()
     .action(async (command) => {
       const { becomeForeground } = await import("../lib/user_command/job_control.ts");

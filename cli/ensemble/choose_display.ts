@@ -3,12 +3,12 @@ import { getProgramName, getProgramNameForAnyDirectory } from "../lib/kit/self.t
 import { chooseStyler, supportsCursorMovement } from "../lib/kit/text/style.ts";
 import type { Banner } from "./banner.ts";
 import { formatTlsFlags } from "./ensemble_certificates.ts";
-import type { EnsembleFlags } from "./flags.ts";
 import type { Display } from "./launcher_event.ts";
 import { connectionString, countLayoutVoters } from "../lib/local_ensemble/layout.ts";
 import { LiveDisplay } from "./live_display.ts";
 import { formatExampleCommands } from "./next_steps.ts";
 import { createJsonDisplay, createPlainDisplay } from "./line_displays.ts";
+import type { EnsembleFlags } from "./command.ts";
 
 /** @returns Lines of JSON with `--json`, a live table on a terminal, else lines of text. */
 export function chooseDisplay(

@@ -1,7 +1,6 @@
 /** Chooses the size and the ports of a local ensemble from the flags and the existing ensemble. */
 import { failure } from "../lib/kit/errors.ts";
 import { getProgramName } from "../lib/kit/self.ts";
-import type { EnsembleFlags } from "./flags.ts";
 import {
   countLayoutVoters,
   describeEnsembleSize,
@@ -18,6 +17,7 @@ import {
   reserveBasePort,
   suggestBasePorts,
 } from "./ports.ts";
+import type { EnsembleFlags } from "./command.ts";
 
 const defaultVoters = 3;
 const defaultBasePort = 2181;

@@ -1,8 +1,8 @@
-import { Command, Option } from "@commander-js/extra-typings";
+import { Command } from "@commander-js/extra-typings";
 import { findClosestWord } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../src/local_ensemble/fsync_delay.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
-import { collect, createMillisecondsParser, createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
+import { createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
 import { ensembleDirWithoutFlag } from "../lib/connect/which_server/default_directories.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
@@ -17,6 +17,15 @@ import {
 } from "../lib/local_ensemble/server_actions.ts";
 import type { ServersAnswer } from "../lib/kit/servers_answer.ts";
 import { basePortMax, observersMax, votersMax } from "../lib/local_ensemble/ensemble_limits.ts";
+import {
+  directory,
+  type FlagRows,
+  type FlagValues,
+  milliseconds,
+  setting,
+  wholeNumber,
+  withFlags,
+} from "../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 With a command after --, it starts the servers, runs the command with ZOON_SERVER set, and stops them.
@@ -79,6 +88,36 @@ class EnsembleCommandLine extends Command {
   }
 }
 
+const flagRows = {
+  observers: {
+    value: wholeNumber(0, observersMax, "k"),
+    about: "number of non-voting servers (default: 0)",
+  },
+  "base-port": {
+    value: wholeNumber(0, basePortMax, "port"),
+    about: "first client port; 0 picks free ports (default: 2181)",
+  },
+  "data-dir": { value: directory, about: `directory of the ensemble (default: ${ensembleDirWithoutFlag})` },
+  fresh: { about: "delete the existing ensemble and its data, and create a new one" },
+  tls: {
+    about: "generate certificates, accept clients with and without TLS, and use TLS between the servers",
+  },
+  "tick-time": {
+    value: { ...milliseconds(600_000), name: "ms", kind: "number" as const },
+    about: "unit of all timeouts (default: 500)",
+  },
+  set: { value: setting, about: "set a zoo.cfg key on all servers; may be repeated" },
+  json: { about: "print each event as one line of JSON" },
+  "exit-with-parent": { about: "stop when the parent process ends" },
+  // For `ChildEnsemble`: stop when standard input closes. With --temporary, also remove the directory.
+  "exit-with-stdin": {},
+  temporary: {},
+  // For `zoon bench --network-delay`: added to each round trip between the servers.
+  "peer-delay-ms": { value: { name: "n", kind: "number", read: Number } },
+} satisfies FlagRows;
+
+export type EnsembleFlags = FlagValues<typeof flagRows>;
+
 /** `zoon ensemble [N]`, and the commands for a running ensemble. */
 export function defineEnsembleCommand() {
   const line = new EnsembleCommandLine("ensemble");
@@ -88,29 +127,10 @@ export function defineEnsembleCommand() {
     defineEnsembleDown(),
   ];
   for (const command of commands) line.addCommand(command);
-  return line
+  return withFlags(line, flagRows)
     .description("Run a local ensemble, and kill or pause its servers.")
     .usage("[n] [options] [-- <program...>] | <command>")
     .argument("[n]", "number of voting servers (default: 3)", parseVoterCount)
-    .option(
-      "--observers <k>",
-      "number of non-voting servers (default: 0)",
-      createWholeNumberParser(0, observersMax),
-    )
-    .option("--base-port <port>", "first client port; 0 picks free ports (default: 2181)", parseBasePort)
-    .option("--data-dir <dir>", `directory of the ensemble (default: ${ensembleDirWithoutFlag})`)
-    .option("--fresh", "delete the existing ensemble and its data, and create a new one")
-    .option(
-      "--tls",
-      "generate certificates, accept clients with and without TLS, and use TLS between the servers",
-    )
-    .option("--tick-time <ms>", "unit of all timeouts (default: 500)", createMillisecondsParser(600_000))
-    .option("--set <key=value>", "set a zoo.cfg key on all servers; may be repeated", collect)
-    .option("--json", "print each event as one line of JSON")
-    .option("--exit-with-parent", "stop when the parent process ends")
-    .addOption(new Option("--exit-with-stdin").hideHelp())
-    .addOption(new Option("--temporary").hideHelp())
-    .addOption(new Option("--peer-delay-ms <n>").argParser(Number).hideHelp())
     .addHelpText("after", more)
     .action(async (n, flags) => {
       if (line.job === undefined) return await (await import("./run.ts")).runEnsemble(n, flags);
@@ -119,12 +139,21 @@ export function defineEnsembleCommand() {
     });
 }
 
+const controlFlagRows = {
+  "data-dir": { value: directory, about: runningDataDirHelp },
+  json: { about: "print one JSON object" },
+} satisfies FlagRows;
+
+const slowFlagRows = {
+  delay: { value: milliseconds(fsyncDelayMs.max), about: delayHelp },
+} satisfies FlagRows;
+
+type OrderFlags = FlagValues<typeof controlFlagRows & typeof slowFlagRows>;
+
 /** Defines a subcommand that acts on a running ensemble. */
 function defineControlCommand(name: string, about: string, example: string, more = "") {
-  return new Command(name)
+  return withFlags(new Command(name), controlFlagRows)
     .description(`${about}.`)
-    .option("--data-dir <dir>", runningDataDirHelp)
-    .option("--json", "print one JSON object")
     .addHelpText("after", `${more}\nExample:\n  $ zoon ensemble ${example}`);
 }
 
@@ -141,14 +170,12 @@ function defineEnsembleStatus() {
 function defineActionCommand(action: ServerAction) {
   const { about, example } = serverActions[action];
   const state = undoneStates[action];
-  const command = defineControlCommand(action, about, `${action} ${example}`).argument(
+  const command = defineControlCommand(action, about, `${action} ${example}`);
+  if (action === "slow") withFlags(command, slowFlagRows);
+  return command.argument(
     (state === undefined ? "<id...>" : "[id...]") as "[id...]",
     `server ids, or "leader"${state === undefined ? "" : ` (default: all that are ${state})`}`,
-  );
-  if (action === "slow") {
-    command.option("--delay <time>", delayHelp, createMillisecondsParser(fsyncDelayMs.max));
-  }
-  return command.action((servers, flags: OrderFlags) =>
+  ).action((servers, flags: OrderFlags) =>
     runControlCommand(
       flags,
       (orders, dataDir) => orders.runServerAction(dataDir, action, servers, flags.delay),
@@ -159,12 +186,6 @@ function defineActionCommand(action: ServerAction) {
 function defineEnsembleDown() {
   return defineControlCommand("down", "Stop the whole ensemble", "down")
     .action((flags) => runControlCommand(flags, (orders, dataDir) => orders.stopLocalEnsemble(dataDir)));
-}
-
-interface OrderFlags {
-  readonly dataDir?: string;
-  readonly json?: true;
-  readonly delay?: number;
 }
 
 async function runControlCommand(
@@ -184,8 +205,4 @@ function parseVoterCount(text: string): number {
   } catch {
     throw wrongUsage(`an ensemble has 1 to ${votersMax} voting servers, not ${text}`);
   }
-}
-
-function parseBasePort(text: string): number {
-  return text === "0" ? 0 : createWholeNumberParser(1, basePortMax)(text);
 }

@@ -32,12 +32,12 @@ import {
   writeMissingFiles,
 } from "../lib/local_ensemble/ensemble_directory.ts";
 import { buildTlsSettings, ensureCertificates, readCertificateSettings } from "./ensemble_certificates.ts";
-import type { EnsembleFlags } from "./flags.ts";
 import { Launcher } from "./launcher.ts";
 import { computeConsolePort, hasDefaultPorts, type Layout } from "../lib/local_ensemble/layout.ts";
 import { stopOrphanedServers } from "./leftovers.ts";
 import { checkSettings, findIgnoredSettings, parseSettings } from "./settings.ts";
 import { makeDirectory } from "../lib/kit/files/make_directory.ts";
+import type { EnsembleFlags } from "./command.ts";
 
 /**
  * Runs an ensemble until it is asked to stop, then ends the process.

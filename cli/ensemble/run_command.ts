@@ -11,7 +11,7 @@ import {
 } from "../lib/user_command/child_command.ts";
 import { getSignalExitCode } from "../lib/kit/process/interruption.ts";
 import { ChildEnsemble, makeTemporaryDirectory } from "../lib/local_ensemble/child_ensemble.ts";
-import type { EnsembleFlags } from "./flags.ts";
+import type { EnsembleFlags } from "./command.ts";
 
 /** Delay between SIGTERM and SIGKILL for processes that the command leaves behind, in ms. */
 const graceMs = 2_000;

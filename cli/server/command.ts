@@ -1,5 +1,6 @@
-import { Command, Option } from "@commander-js/extra-typings";
-import { collect, createWholeNumberParser } from "../lib/kit/command_line/flags.ts";
+import { Command } from "@commander-js/extra-typings";
+import { serverFlagRows } from "../lib/server_config/server_flags.ts";
+import { argument, withFlags } from "../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Without ZOO_CFG it runs standalone on 127.0.0.1:2181 with its data in ./zoon-data. Flags override
@@ -15,50 +16,9 @@ Examples:
 
 /** `zoon server [ZOO_CFG]`: one server in the foreground. */
 export function defineServerCommand() {
-  return new Command("server")
+  return withFlags(new Command("server"), serverFlagRows)
     .description("Run one server in the foreground.")
-    .argument("[zoo_cfg]", "configuration file, in Apache ZooKeeper's format")
-    .option("--sample-config", "print a commented zoo.cfg and exit")
-    .option("--client-port <port>", "port for clients; 0 picks a free one and prints it (default: 2181)")
-    .option("--client-address <host>", "address for clients (default: 127.0.0.1 without ZOO_CFG, else all)")
-    .option("--data-dir <dir>", "directory for snapshots (default: ./zoon-data)")
-    .option("--data-log-dir <dir>", "directory for transaction logs (default: the snapshot directory)")
-    .option("--tick-time <ms>", "length of a tick, the base unit for timeouts (default: 3000)")
-    .option("--min-session-timeout <ms>", "shortest session timeout (default: 2 ticks)")
-    .option("--max-session-timeout <ms>", "longest session timeout (default: 20 ticks)")
-    .option("--max-client-cnxns <n>", "maximum connections per client address; 0 for no limit (default: 60)")
-    .option("--snap-count <n>", "transactions between snapshots (default: 100000)")
-    .option(
-      "--four-letter-words <list>",
-      "four-letter words to answer, such as ruok,mntr or * (default: srvr)",
-    )
-    .option("--jute-maxbuffer <bytes>", "maximum request size (default: 1048575)")
-    .option("--set <key=value>", "set any zoo.cfg key; may be repeated", collect)
-    .option("--id <n>", "id of this server in its ensemble (default: read from the myid file)")
-    .option(
-      "--workers <n>",
-      "number of processes that serve clients, including the main one; Linux only (default: 1)",
-    )
-    .option(
-      "--console <port>",
-      "serve a web console for this server and its znodes on 127.0.0.1",
-      createWholeNumberParser(0, 65535),
-    )
-    .option("--console-write", "allow the --console page to change znodes")
-    .addOption(
-      new Option("--log-level <level>", "lowest level to log")
-        .choices(["debug", "info", "warn", "error"] as const).default("info" as const),
-    )
-    .addOption(
-      new Option("--log-format <format>", "format of the log").choices(["text", "json"] as const)
-        .default("text" as const),
-    )
-    .option("--json", "print the ready line as one JSON object")
-    .option("--exit-with-parent", "stop when the parent process ends")
-    .addOption(new Option("--faults-by-stdin").hideHelp())
-    .addOption(new Option("--peer-delay-ms <n>").argParser(Number).hideHelp())
-    // Has no effect. zkServer.sh passes it, for watchdogs that search the list of processes.
-    .addOption(new Option("--main-class <name>").hideHelp())
+    .addArgument(argument("[zoo_cfg]", "file", "configuration file, in Apache ZooKeeper's format"))
     .addHelpText("after", more)
     .action(async (file, flags, command) => {
       if (flags.sampleConfig) return (await import("./print_sample.ts")).printSample(command);

@@ -1,14 +1,20 @@
-import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typings";
+import { Command, InvalidArgumentError } from "@commander-js/extra-typings";
 import { decodeApacheText } from "../../src/base/text_files.ts";
 import { readWholeFile } from "../../src/io/disk/read_input.ts";
-import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/connect/client_flags.ts";
+import { credentialFlagRows, credentialsVariable } from "../lib/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import type { Expected } from "../lib/kit/command_line/expected_word.ts";
-import { withValueRules } from "../lib/kit/command_line/flag_checks.ts";
-import { collect, createMillisecondsParser } from "../lib/kit/command_line/flags.ts";
 import { withTlsFlags } from "../lib/connect/tls_flags.ts";
 import { refuseReplacedBytes } from "../lib/kit/command_line/replaced_bytes.ts";
 import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./shell_options.ts";
+import {
+  argument,
+  type FlagRows,
+  milliseconds,
+  repeated,
+  text,
+  withFlags,
+} from "../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 It has the commands and flags of ZooKeeper's zkCli.sh, and more. "zoon shell help create" explains one
@@ -54,44 +60,49 @@ class ShellCommandLine extends Command {
   }
 }
 
+const flagRows = {
+  // An empty one gets a warning, and counts as absent.
+  server: { short: "s", value: text("hosts"), about: "servers to connect to: host:port,host:port…/chroot" },
+  timeout: {
+    value: milliseconds(0x7fff_ffff),
+    default: "30000",
+    about: "session timeout to request, in ms or with a unit, such as 5s",
+  },
+  "read-only": { short: "r", about: "accept a read-only server" },
+  "wait-for-connection": { about: "keep trying to connect for the session timeout, instead of 5 s" },
+  ...credentialFlagRows,
+  "client-configuration": {
+    value: { name: "file", kind: "file", read: checkClientConfigFile },
+    about: "client configuration file in Apache's format",
+  },
+  json: { about: "print each result as one line of JSON" },
+  "keep-going": { short: "k", about: "continue a script after a failure" },
+  pipeline: { about: "send the lines of a script without waiting for replies; implies -k" },
+  file: {
+    short: "f",
+    value: repeated(text("script", "input")),
+    about: "check and run a script (- for standard input); may be repeated",
+  },
+  var: {
+    value: { name: "name[=value]", kind: "setting", repeats: true, read: collectVariable },
+    about: "set a script variable; if the value is omitted, use the environment variable; may be repeated",
+  },
+  check: { about: "check the script without running it" },
+  strict: { about: "treat warnings as errors, except those that a correct script may cause" },
+  "as-zkcli": {},
+} satisfies FlagRows;
+
 /** `zoon shell`: ZooKeeper's shell, interactive, for scripts, or for a single command. */
 export function defineShellCommand() {
-  return withTlsFlags(withValueRules(new ShellCommandLine("shell"), { mayBeEmpty: ["--server"] }))
+  return withFlags(withTlsFlags(new ShellCommandLine("shell")), flagRows)
     .description("Read and change znodes, at a prompt or in a script.")
-    .argument("[command...]", "a command and its arguments (default: read commands from standard input)")
-    .option("-s, --server <hosts>", "servers to connect to: host:port,host:port…/chroot")
-    .option(
-      "--timeout <time>",
-      "session timeout to request, in ms or with a unit, such as 5s",
-      createMillisecondsParser(0x7fff_ffff),
-      30_000,
+    .addArgument(
+      argument(
+        "[command...]",
+        "data",
+        "a command and its arguments (default: read commands from standard input)",
+      ),
     )
-    .option("-r, --read-only", "accept a read-only server")
-    .option("--wait-for-connection", "keep trying to connect for the session timeout, instead of 5 s")
-    .option("--auth <credentials>", authHelp, collect)
-    .option("--auth-file <file>", authFileHelp)
-    .option("--jaas <file>", jaasHelp)
-    .option(
-      "--client-configuration <file>",
-      "client configuration file in Apache's format",
-      checkClientConfigFile,
-    )
-    .option("--json", "print each result as one line of JSON")
-    .option("-k, --keep-going", "continue a script after a failure")
-    .option("--pipeline", "send the lines of a script without waiting for replies; implies -k")
-    .option(
-      "-f, --file <script>",
-      "check and run a script (- for standard input); may be repeated",
-      collect,
-    )
-    .option(
-      "--var <name[=value]>",
-      "set a script variable; if the value is omitted, use the environment variable; may be repeated",
-      collectVariable,
-    )
-    .option("--check", "check the script without running it")
-    .option("--strict", "treat warnings as errors, except those that a correct script may cause")
-    .addOption(new Option("--as-zkcli").hideHelp())
     .passThroughOptions()
     .addHelpText("after", more)
     .action(async (words, flags, command) => {

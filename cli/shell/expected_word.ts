@@ -21,7 +21,7 @@ export function findExpectedWord(
   for (let at = 1; at < before.length; at++) {
     const flag = findFlag(command, before[at]);
     if (flag?.value !== undefined && ++at === before.length) {
-      return flag.value === "file" ? "file" : offerWords(flag.choices ?? []);
+      return flag.kind === "file" ? "file" : offerWords(flag.choices ?? []);
     }
     if (flag === null && !/^-\D/.test(before[at])) operands++;
   }

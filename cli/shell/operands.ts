@@ -48,7 +48,12 @@ export const ifDifferentFlag = {
 /** The flags of commands with an operand of kind `data`. */
 export const dataFlags = {
   base64: { short: "b", about: "The data is given in base64" },
-  file: { short: "f", value: "file", about: "Read the data from this file (- for standard input)" },
+  file: {
+    short: "f",
+    value: "file",
+    kind: "file",
+    about: "Read the data from this file (- for standard input)",
+  },
 } as const satisfies FlagTable;
 
 /** True for a name of standard input, or of a pipe such as bash's `<(command)`. */

@@ -283,11 +283,11 @@ function findValueWarnings(
     return findTextWarning(`The argument <${name}>`, text);
   });
   for (const [name, word] of given) {
-    if (word === null || !["time", "ttl"].includes(command.flags[name].value!)) continue;
+    if (word === null || command.flags[name].kind !== "time") continue;
     warnings.push(findTimeWarning(`--${name}`, word.text, call.flags[name]));
   }
   const [spec, word] = [command.operands[0], call.operands[0]];
-  if (spec?.name === "time" && !word.isPending) {
+  if (spec?.kind === "time" && !word.isPending) {
     warnings.push(findTimeWarning(command.name, word.text, spec.check!(word)));
   }
   warnings.push(findOverriddenFlags(command, call, context));
@@ -445,7 +445,7 @@ function placeOperands(
 export function hidesData(command: ShellCommand, words: readonly Word[], context: CallContext): boolean {
   return context.hidesData === true && (
     command.literal === true || command.operands.some(({ kind }) => kind === "data") ||
-    words.some(({ bare }) => findFlag(command, bare.split("=")[0])?.value === "text")
+    words.some(({ bare }) => findFlag(command, bare.split("=")[0])?.kind === "data")
   );
 }
 

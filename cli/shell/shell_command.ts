@@ -12,11 +12,13 @@ import type { Word } from "./words.ts";
 export interface FlagSpec {
   /** The single-dash name, as in Apache's shell: a letter, or a word such as `file`. */
   readonly short?: string;
-  /**
-   * Name of the flag's value in the help; absent if the flag takes no value. The names `time` and `ttl` also
-   * turn on the warning about a doubtful unit.
-   */
+  /** Name of the flag's value in the help; absent if the flag takes no value. */
   readonly value?: string;
+  /**
+   * A `time` gets a warning about a doubtful unit, and Tab completes a `file`. For `data`, an error suggests
+   * quotes around its words.
+   */
+  readonly kind?: "time" | "file" | "data";
   /** Turns the value into what the command needs (default: its text). @throws {CliError} */
   readonly read?: (word: Word) => unknown;
   readonly about: string;
@@ -40,6 +42,7 @@ export type OperandKind =
   /** A znode's data. The flags `--file` and `--base64` apply to it, and it is never a comment. */
   | "data"
   | "command"
+  | "time"
   | "text"
   /** Neither a path nor free text. Tab offers these words. */
   | readonly string[];

@@ -1,6 +1,11 @@
-import { Option } from "@commander-js/extra-typings";
-import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
-import { createWholeNumberParser, parseDurationFlag } from "../../lib/kit/command_line/flags.ts";
+import { type ClientFlags, createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import {
+  argument,
+  duration,
+  type FlagRows,
+  type FlagValues,
+  wholeNumber,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Without --count it waits until the barrier is removed, and returns at once if there is none. --set
@@ -19,21 +24,22 @@ Examples:
   $ zoon barrier /migration --timeout 10m && ./start
   $ zoon barrier /steps/7 --count 5 -- ./step7`;
 
+const flagRows = {
+  set: { conflicts: ["remove", "count"], about: "create the barrier" },
+  remove: { conflicts: ["count"], about: "remove the barrier" },
+  count: { value: wholeNumber(1, 1_000_000), about: "wait until n programs have reached the barrier" },
+  timeout: { short: "w", value: duration, about: "how long to wait (default: forever)" },
+} satisfies FlagRows;
+
+export type BarrierFlags = ClientFlags & FlagValues<typeof flagRows>;
+
 /** `zoon barrier`: lets programs on several machines wait for each other. */
 export function defineBarrierCommand() {
-  return createClientCommand("barrier")
+  return createClientCommand("barrier", flagRows)
     .description("Wait until a znode is deleted, or N programs have arrived.")
     .usage("[options] <path> [-- <command...>]")
-    .argument("<path>", "znode of the barrier")
-    .argument("[command...]", "with --count: command to run once all have arrived")
-    .addOption(new Option("--set", "create the barrier").conflicts(["remove", "count"]))
-    .addOption(new Option("--remove", "remove the barrier").conflicts("count"))
-    .option(
-      "--count <n>",
-      "wait until n programs have reached the barrier",
-      createWholeNumberParser(1, 1_000_000),
-    )
-    .option("-w, --timeout <time>", "how long to wait (default: forever)", parseDurationFlag)
+    .addArgument(argument("<path>", "znode", "znode of the barrier"))
+    .addArgument(argument("[command...]", "data", "with --count: command to run once all have arrived"))
     .addHelpText("after", more)
     .action(async (path, command, flags) => {
       const { runBarrier } = await import("./run.ts");

@@ -5,9 +5,7 @@ import { HeldRun } from "../../lib/user_command/held_command.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
-import type { defineBarrierCommand } from "./command.ts";
-
-type BarrierFlags = ReturnType<ReturnType<typeof defineBarrierCommand>["opts"]>;
+import type { BarrierFlags } from "./command.ts";
 
 /**
  * Sets, removes or waits at a barrier.

@@ -1,6 +1,11 @@
-import { Option } from "@commander-js/extra-typings";
-import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
-import { parseDurationFlag } from "../../lib/kit/command_line/flags.ts";
+import { type ClientFlags, createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import {
+  argument,
+  duration,
+  type FlagRows,
+  type FlagValues,
+  text,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Without a NAME it prints the names of all services below PATH. With one it prints address:port of
@@ -21,26 +26,33 @@ Examples:
   $ zoon discover /services db --wait --timeout 30s && ./start
   $ zoon discover /services api --register 10.0.0.7:8080 -- ./api-server`;
 
+const flagRows = {
+  one: { about: "print one instance, chosen at random" },
+  wait: { about: "wait until the service has an instance" },
+  timeout: {
+    short: "w",
+    value: duration,
+    about: "how long to wait, such as 30s; implies --wait (default: forever)",
+  },
+  register: {
+    value: text("address:port", "address"),
+    conflicts: ["one", "wait", "timeout"],
+    about: "register an instance",
+  },
+  payload: { value: text("json"), about: "with --register: JSON payload to publish with the instance" },
+  json: { about: "print the result as a JSON array" },
+} satisfies FlagRows;
+
+export type DiscoverFlags = ClientFlags & FlagValues<typeof flagRows>;
+
 /** `zoon discover`: finds services and registers them. */
 export function defineDiscoverCommand() {
-  return createClientCommand("discover")
+  return createClientCommand("discover", flagRows)
     .description("List the instances of a service, or register one.")
     .usage("[options] <path> [name] [-- <command...>]")
-    .argument("<path>", "parent znode of all services")
+    .addArgument(argument("<path>", "znode", "parent znode of all services"))
     .argument("[name]", "name of a service")
-    .argument("[command...]", "with --register: command that provides the service")
-    .option("--one", "print one instance, chosen at random")
-    .option("--wait", "wait until the service has an instance")
-    .option(
-      "-w, --timeout <time>",
-      "how long to wait, such as 30s; implies --wait (default: forever)",
-      parseDurationFlag,
-    )
-    .addOption(
-      new Option("--register <address:port>", "register an instance").conflicts(["one", "wait", "timeout"]),
-    )
-    .option("--payload <json>", "with --register: JSON payload to publish with the instance")
-    .option("--json", "print the result as a JSON array")
+    .addArgument(argument("[command...]", "data", "with --register: command that provides the service"))
     .addHelpText("after", more)
     .action(async (path, name, command, flags) => {
       const { runDiscover } = await import("./run.ts");

@@ -17,9 +17,7 @@ import { formatServer } from "../../../src/client/connection_string.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 import { awaitWithTimeout } from "../../lib/kit/within.ts";
-import type { defineDiscoverCommand } from "./command.ts";
-
-type DiscoverFlags = ReturnType<ReturnType<typeof defineDiscoverCommand>["opts"]>;
+import type { DiscoverFlags } from "./command.ts";
 
 /**
  * Prints services or instances, or registers one.

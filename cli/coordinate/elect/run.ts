@@ -7,9 +7,7 @@ import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { refuseMixedLockKinds } from "../../lib/user_command/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
-import type { defineElectCommand } from "./command.ts";
-
-type ElectFlags = ReturnType<ReturnType<typeof defineElectCommand>["opts"]>;
+import type { ElectFlags } from "./command.ts";
 
 /**
  * Campaigns, and runs a command while leading; or prints who leads.

@@ -1,6 +1,13 @@
-import { Option } from "@commander-js/extra-typings";
-import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
-import { createWholeNumberParser, parseDurationFlag } from "../../lib/kit/command_line/flags.ts";
+import { type ClientFlags, createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import {
+  argument,
+  choice,
+  duration,
+  type FlagRows,
+  type FlagValues,
+  text,
+  wholeNumber,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 The command runs without a shell, and has a fencing token in ZOON_LOCK_TOKEN. If the lock is about
@@ -18,50 +25,48 @@ Examples:
   $ zoon lock /locks/cron --try --quiet --hold 50s -- ./job
   $ zoon lock /locks/reports --holders 3 --timeout 10m -- make report`;
 
+const flagRows = {
+  timeout: {
+    short: "w",
+    value: duration,
+    about: "how long to wait for the lock and for servers (default: forever)",
+  },
+  try: { short: "n", about: "do not wait" },
+  shared: { conflicts: ["holders"], about: "take a shared (read) lock" },
+  holders: {
+    value: wholeNumber(1, 1_000_000),
+    about: "allow up to n holders at a time; all must use the same n",
+  },
+  data: { value: text("text", "data"), about: "text that tells others who holds the lock" },
+  layout: {
+    value: choice("name", ["curator", "kazoo"]),
+    default: "curator",
+    about: "client library whose lock znode layout to use",
+  },
+  grace: {
+    value: duration,
+    about: "time from TERM to KILL if the lock is lost (default and maximum: session timeout / 5)",
+  },
+  hold: { value: duration, about: "keep the lock for at least this time, even if the command ends sooner" },
+  strict: { about: "give the lock up as soon as the connection is lost" },
+  "conflict-exit-code": {
+    short: "E",
+    value: wholeNumber(0, 255),
+    about: "exit code if the lock is not free in time (default: 124)",
+  },
+  json: { about: "if no command is given, print the acquired lock as JSON" },
+  quiet: { short: "q", about: "print nothing if the lock is not free in time" },
+} satisfies FlagRows;
+
+export type LockFlags = ClientFlags & FlagValues<typeof flagRows>;
+
 /** `zoon lock`: runs a command while it holds a lock. */
 export function defineLockCommand() {
-  return createClientCommand("lock")
+  return createClientCommand("lock", flagRows)
     .description("Run a command while holding a lock.")
     .usage("[options] <path> [-- <command...>]")
-    .argument("<path>", "znode of the lock; it is created if it is missing")
-    .argument("[command...]", "command to run")
-    .option(
-      "-w, --timeout <time>",
-      "how long to wait for the lock and for servers (default: forever)",
-      parseDurationFlag,
-    )
-    .option("-n, --try", "do not wait")
-    .addOption(new Option("--shared", "take a shared (read) lock").conflicts("holders"))
-    .option(
-      "--holders <n>",
-      "allow up to n holders at a time; all must use the same n",
-      createWholeNumberParser(1, 1_000_000),
-    )
-    .option("--data <text>", "text that tells others who holds the lock")
-    .addOption(
-      new Option("--layout <name>", "client library whose lock znode layout to use").choices(
-        ["curator", "kazoo"] as const,
-      )
-        .default("curator" as const),
-    )
-    .option(
-      "--grace <time>",
-      "time from TERM to KILL if the lock is lost (default and maximum: session timeout / 5)",
-      parseDurationFlag,
-    )
-    .option(
-      "--hold <time>",
-      "keep the lock for at least this time, even if the command ends sooner",
-      parseDurationFlag,
-    )
-    .option("--strict", "give the lock up as soon as the connection is lost")
-    .option(
-      "-E, --conflict-exit-code <n>",
-      "exit code if the lock is not free in time (default: 124)",
-      createWholeNumberParser(0, 255),
-    )
-    .option("--json", "if no command is given, print the acquired lock as JSON")
-    .option("-q, --quiet", "print nothing if the lock is not free in time")
+    .addArgument(argument("<path>", "znode", "znode of the lock; it is created if it is missing"))
+    .addArgument(argument("[command...]", "data", "command to run"))
     .addHelpText("after", more)
     .action(async (path, command, flags) => {
       const { runLock } = await import("./run.ts");

@@ -13,9 +13,7 @@ import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { refuseMixedLockKinds } from "../../lib/user_command/lock_kinds.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
-import type { defineLockCommand } from "./command.ts";
-
-type LockFlags = ReturnType<ReturnType<typeof defineLockCommand>["opts"]>;
+import type { LockFlags } from "./command.ts";
 
 /**
  * Runs a command while it holds a lock.

@@ -22,9 +22,7 @@ import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { escapeData, showText, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
-import type { defineWatchCommand } from "./command.ts";
-
-export type WatchFlags = ReturnType<ReturnType<typeof defineWatchCommand>["opts"]>;
+import type { WatchFlags } from "./command.ts";
 
 /** A change, as this command reports it. */
 interface Change {

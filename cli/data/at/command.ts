@@ -1,6 +1,6 @@
 import { Command } from "@commander-js/extra-typings";
-import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
-import { createDataDirOption, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
+import { dataDirFlag, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
+import { argument, type FlagRows, withFlags } from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Runs the read-only commands of "zoon shell" with their flags: ls, get, stat, exists, tree, find, du,
@@ -17,14 +17,17 @@ Examples:
   $ zoon at 2026-12-21T08:00:00Z get -s /app/config
   $ zoon at 0x1a3 export /app app.json`;
 
+const flagRows = {
+  "data-dir": dataDirFlag,
+} satisfies FlagRows;
+
 /** `zoon at`: reads the tree as it was at an earlier time or zxid. */
 export function defineAtCommand() {
-  return withValueRules(new Command("at"), { mayBeEmpty: ["time"] })
+  return withFlags(new Command("at"), flagRows)
     .description("Read znodes as they were at an earlier time or zxid.")
     .usage("[options] <time|zxid> <command> <path>")
-    .argument("<time>", "a time or zxid")
-    .argument("[command...]", "a shell command with its path and flags")
-    .addOption(createDataDirOption())
+    .addArgument(argument("<time>", "text", "a time or zxid", { mayBeEmpty: true }))
+    .addArgument(argument("[command...]", "data", "a shell command with its path and flags"))
     // Unknown options belong to the shell's command.
     .allowUnknownOption()
     .addHelpText("after", more)

@@ -1,8 +1,16 @@
-import { Command, Option } from "@commander-js/extra-typings";
+import { Command } from "@commander-js/extra-typings";
 import { credentialsVariable } from "../../lib/connect/client_flags.ts";
-import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
-import { collect } from "../../lib/kit/command_line/flags.ts";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
+import {
+  argument,
+  file,
+  type FlagRows,
+  type FlagValues,
+  hosts,
+  repeated,
+  text,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 A backup is one file: a ZooKeeper snapshot that holds the tree at exactly one zxid, so it needs no
@@ -48,26 +56,38 @@ Examples:
   $ zoon backup save --at "2h ago" /var/lib/zookeeper before-the-accident.gz
   $ zoon backup save -s zk1:8080,zk2:8080 --auth-file super.txt backup.gz`;
 
+const saveFlagRows = {
+  at: { value: text("moment"), about: 'save an earlier state: a zxid, or a time such as "2h ago"' },
+  server: {
+    short: "s",
+    value: hosts,
+    conflicts: ["at"],
+    about: "HTTP ports of running servers: host:port,host:port…",
+  },
+  "require-serving": {
+    conflicts: ["server", "at"],
+    about: "fail unless the server is serving clients (for cron jobs)",
+  },
+  auth: {
+    value: repeated(text("credentials")),
+    about: "with -s: super user credentials, as digest:super:password",
+  },
+  "auth-file": { value: file, about: "with -s: read the credentials from this file" },
+  json: { about: "print one JSON object" },
+} satisfies FlagRows;
+
+export type SaveFlags = FlagValues<typeof saveFlagRows>;
+
 function defineSave() {
-  return withTlsFlags(withValueRules(new Command("save"), { mayOmitFirstArgument: true }))
+  return withFlags(withTlsFlags(new Command("save")), saveFlagRows)
     .description("Save the data of a server in a new file.")
     .usage("[options] <directory> <file>\n       zoon backup save [options] -s <hosts> <file>")
-    .argument("[directory]", "data directory of a server, or its zoo.cfg (not with -s)")
-    .argument("[file]", "file to write")
-    .option("--at <moment>", 'save an earlier state: a zxid, or a time such as "2h ago"')
-    .addOption(
-      new Option("-s, --server <hosts>", "HTTP ports of running servers: host:port,host:port…")
-        .conflicts("at"),
+    .addArgument(
+      argument("[directory]", "file", "data directory of a server, or its zoo.cfg (not with -s)", {
+        isOmittedFirst: true,
+      }),
     )
-    .addOption(
-      new Option("--require-serving", "fail unless the server is serving clients (for cron jobs)").conflicts([
-        "server",
-        "at",
-      ]),
-    )
-    .option("--auth <credentials>", "with -s: super user credentials, as digest:super:password", collect)
-    .option("--auth-file <file>", "with -s: read the credentials from this file")
-    .option("--json", "print one JSON object")
+    .addArgument(argument("[file]", "file", "file to write"))
     .addHelpText("after", saveMore)
     .action(async (directory, file, flags) => {
       const words = [directory, file].filter((word) => word !== undefined);
@@ -84,11 +104,14 @@ Exit code: 0 it can be restored, 1 it cannot, 2 wrong usage.
 Example:
   $ zoon backup status backup.gz`;
 
+const statusFlagRows = {
+  json: { about: "print one JSON object" },
+} satisfies FlagRows;
+
 function defineStatus() {
-  return new Command("status")
+  return withFlags(new Command("status"), statusFlagRows)
     .description("Check a backup, and show its contents.")
-    .argument("<file>", "a backup, or another snapshot file")
-    .option("--json", "print one JSON object")
+    .addArgument(argument("<file>", "file", "a backup, or another snapshot file"))
     .addHelpText("after", statusMore)
     .action(async (file, flags) => {
       const { showBackup } = await import("./status.ts");
@@ -108,13 +131,18 @@ Examples:
   $ zoon backup restore backup.gz /var/lib/zookeeper
   $ zoon backup restore --move-old backup.gz /etc/zookeeper/conf/zoo.cfg`;
 
+const restoreFlagRows = {
+  "move-old": { about: "move existing data to a sibling directory instead of failing" },
+  json: { about: "print one JSON object" },
+} satisfies FlagRows;
+
+export type RestoreFlags = FlagValues<typeof restoreFlagRows>;
+
 function defineRestore() {
-  return new Command("restore")
+  return withFlags(new Command("restore"), restoreFlagRows)
     .description("Create the data of a new ensemble from a backup.")
-    .argument("<file>", "a backup")
-    .argument("<servers...>", "data directory or zoo.cfg of each server on this machine")
-    .option("--move-old", "move existing data to a sibling directory instead of failing")
-    .option("--json", "print one JSON object")
+    .addArgument(argument("<file>", "file", "a backup"))
+    .addArgument(argument("<servers...>", "file", "data directory or zoo.cfg of each server on this machine"))
     .addHelpText("after", restoreMore)
     .action(async (file, targets, flags) => {
       const { restoreBackup } = await import("./restore.ts");
@@ -136,11 +164,14 @@ Exit code: 0 repaired, or nothing to repair; 1 failed; 2 wrong usage.
 Example:
   $ zoon backup repair /etc/zookeeper/conf/zoo.cfg`;
 
+const repairFlagRows = {
+  json: { about: "print one JSON object" },
+} satisfies FlagRows;
+
 function defineRepair() {
-  return new Command("repair")
+  return withFlags(new Command("repair"), repairFlagRows)
     .description("Rebuild a damaged data directory from its readable parts.")
-    .argument("<server>", "data directory or zoo.cfg of a stopped server")
-    .option("--json", "print one JSON object")
+    .addArgument(argument("<server>", "file", "data directory or zoo.cfg of a stopped server"))
     .addHelpText("after", repairMore)
     .action(async (server, flags) => {
       const { repairData } = await import("./repair.ts");

@@ -14,11 +14,7 @@ import {
 } from "../../lib/server_data/replace_data.ts";
 import { findRunningMembers } from "./running_members.ts";
 import { findStorage, getDataDirectory, type ServerStorage } from "../../lib/server_data/server_storage.ts";
-
-export interface RestoreFlags {
-  readonly moveOld?: true;
-  readonly json?: true;
-}
+import type { RestoreFlags } from "./command.ts";
 
 /**
  * Makes the data directories of a new ensemble.

@@ -4,7 +4,6 @@ import { recordTreeDigest } from "../../../src/storage/snapshots/backup.ts";
 import { encodeTrailerParts, SnapshotBytes } from "../../../src/storage/snapshots/snapshot_bytes.ts";
 import { TreeSnapshotCursor } from "../../../src/tree/tree_snapshot.ts";
 import { formatBytes } from "../../lib/kit/text/quantities.ts";
-import type { CredentialFlags } from "../../lib/connect/client_flags.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { loadCheckedMoment } from "../../lib/current_data/log_end.ts";
@@ -16,13 +15,7 @@ import { explainStorageError } from "../../lib/server_data/storage_failure.ts";
 import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
 import { type LoadedServer, loadServer } from "./load_server.ts";
 import { NewFile } from "./new_file.ts";
-
-export interface SaveFlags extends CredentialFlags {
-  readonly server?: string;
-  readonly at?: string;
-  readonly requireServing?: true;
-  readonly json?: true;
-}
+import type { SaveFlags } from "./command.ts";
 
 /** Scheduling priority ("nice"): below that of a server on this machine and its clients. */
 const lowPriority = 10;

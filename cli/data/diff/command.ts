@@ -1,9 +1,9 @@
 import { Command } from "@commander-js/extra-typings";
-import { authFileHelp, authHelp, jaasHelp } from "../../lib/connect/client_flags.ts";
-import { collect } from "../../lib/kit/command_line/flags.ts";
-import { createDataDirOption, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
-import { showDataHelp } from "../../lib/subtrees/plans/plan_flags.ts";
+import { credentialFlagRows } from "../../lib/connect/client_flags.ts";
+import { dataDirFlag, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
+import { planFlagRows } from "../../lib/subtrees/plans/plan_flags.ts";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
+import { argument, type FlagRows, type FlagValues, withFlags } from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Each side is one of these:
@@ -31,22 +31,27 @@ Examples:
   $ zoon diff --stats zk1.gz zk2.gz
   $ zoon diff --json 0x1a3 0x2b0 | jq -r .path`;
 
+const flagRows = {
+  "data-dir": { ...dataDirFlag, about: `for times and zxids: ${dataDirFlag.about}` },
+  ...credentialFlagRows,
+  stats: { about: "also compare versions, zxids, times and owners, as the digest does; not for exports" },
+  "show-data": planFlagRows["show-data"],
+  json: { about: "print one JSON object for each difference, with all data" },
+} satisfies FlagRows;
+
+export type DiffFlags = FlagValues<typeof flagRows>;
+
 /** `zoon diff`: what changed between two states. */
 export function defineDiffCommand() {
-  return withTlsFlags(new Command("diff"))
+  return withFlags(withTlsFlags(new Command("diff")), flagRows)
     .description(
       "Compare the znodes of two ensembles, files or times.",
     )
-    .argument("<before>", "a time, zxid, data directory, snapshot, backup, export or host:port")
-    .argument("<after>", "the state to compare it with, in any of the same forms")
+    .addArgument(
+      argument("<before>", "file", "a time, zxid, data directory, snapshot, backup, export or host:port"),
+    )
+    .addArgument(argument("<after>", "file", "the state to compare it with, in any of the same forms"))
     .argument("[path]", "compare this znode and its subtree (default: /)")
-    .addOption(createDataDirOption("for times and zxids: "))
-    .option("--auth <credentials>", authHelp, collect)
-    .option("--auth-file <file>", authFileHelp)
-    .option("--jaas <file>", jaasHelp)
-    .option("--stats", "also compare versions, zxids, times and owners, as the digest does; not for exports")
-    .option("--show-data", showDataHelp)
-    .option("--json", "print one JSON object for each difference, with all data")
     .addHelpText("after", more)
     .action(async (before, after, path, flags) => {
       const { runDiff } = await import("./run.ts");

@@ -10,15 +10,9 @@ import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { isAuthEntry, isProtected, isSameAcl } from "../../lib/subtrees/acls.ts";
 import { isHidden, isSameData } from "../../lib/subtrees/subtree.ts";
 import { compareTrees, type Difference } from "./compare_trees.ts";
-import {
-  buildTreeFromExport,
-  isEnsemble,
-  loadSide,
-  readExport,
-  type Side,
-  type SideFlags,
-} from "./load_side.ts";
+import { buildTreeFromExport, isEnsemble, loadSide, readExport, type Side } from "./load_side.ts";
 import { type StatField, statFields } from "./stored_stat.ts";
+import type { DiffFlags } from "./command.ts";
 
 export interface FoundDifference extends Difference {
   /** True if the znode is on both sides and its data differs. */
@@ -35,7 +29,7 @@ export async function findDifferences(
   beforeText: string,
   afterText: string,
   givenPath: string | undefined,
-  flags: SideFlags,
+  flags: DiffFlags,
 ): Promise<Iterable<FoundDifference>> {
   const { path: root, exports, sides } = await loadSides([beforeText, afterText], givenPath, flags);
   // From a running ensemble, /zookeeper is read and exported only if the path names it.
@@ -84,7 +78,7 @@ function listOtherFields({ path, before, after }: Difference, hidesKinds: boolea
   );
 }
 
-async function loadSides(texts: readonly string[], givenPath: string | undefined, flags: SideFlags) {
+async function loadSides(texts: readonly string[], givenPath: string | undefined, flags: DiffFlags) {
   try {
     const read = [await readExport(texts[0]), await readExport(texts[1])];
     const exports = read.filter((each) => each !== null);

@@ -15,7 +15,6 @@ import type { TxnBody } from "../../../src/protocol/txn_types.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { readBackup } from "../../lib/server_data/read_backup.ts";
-import type { CredentialFlags } from "../../lib/connect/client_flags.ts";
 import { readCredentials } from "../../lib/connect/credentials.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
@@ -34,14 +33,9 @@ import { readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts"
 import { readDirectory } from "../../lib/subtrees/subtree_directory.ts";
 import { isJsonFile, startsLikeJson, subtreeFromJson } from "../../lib/subtrees/subtree_json.ts";
 import { encodeStoredStat } from "./stored_stat.ts";
+import type { DiffFlags } from "./command.ts";
 
 const unreadableAcl: readonly Acl[] = [{ scheme: "world", id: "anyone", perms: 0 }];
-
-/** Flags that apply to both sides. */
-export interface SideFlags extends CredentialFlags {
-  readonly dataDir?: string;
-  readonly stats?: true;
-}
 
 /** What `zoon shell export` wrote. */
 export interface Export {
@@ -122,7 +116,7 @@ export async function loadSide(
   text: string,
   other: string,
   path: string,
-  flags: SideFlags,
+  flags: DiffFlags,
   withLogins: boolean,
 ): Promise<Side> {
   const found = statSync(text, { throwIfNoEntry: false });
@@ -153,7 +147,7 @@ function isConnectionString(text: string): boolean {
 async function readEnsemble(
   servers: string,
   path: string,
-  flags: SideFlags,
+  flags: DiffFlags,
   withLogins: boolean,
 ): Promise<Side> {
   await using client = await openSession(servers, {

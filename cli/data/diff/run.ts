@@ -6,12 +6,7 @@ import { showAclChange } from "../../lib/subtrees/acls.ts";
 import { diffData, diffSizes, fitsExcerpt } from "../../lib/subtrees/text_diff.ts";
 import type { Difference, ZnodeState } from "./compare_trees.ts";
 import { findDifferences, type FoundDifference } from "./find_differences.ts";
-import type { SideFlags } from "./load_side.ts";
-
-export interface DiffFlags extends SideFlags {
-  readonly json?: true;
-  readonly showData?: true;
-}
+import type { DiffFlags } from "./command.ts";
 
 /** @returns The exit code. @throws {CliError} If a side cannot be loaded. */
 export async function runDiff(

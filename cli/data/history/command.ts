@@ -1,5 +1,6 @@
 import { Command } from "@commander-js/extra-typings";
-import { createDataDirOption, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
+import { dataDirFlag, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
+import { type FlagRows, type FlagValues, text, withFlags } from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 It reads the txn logs of a server, Zoon's or Apache's, running or not. They go back to the oldest
@@ -15,15 +16,20 @@ Examples:
   $ zoon history /app --below --since 2h
   $ zoon history /app/config --json | jq -r .session`;
 
+const flagRows = {
+  "data-dir": dataDirFlag,
+  below: { about: "also show changes to the znode's descendants" },
+  since: { value: text("time"), about: "show only changes since this time" },
+  json: { about: "print one JSON object for each change" },
+} satisfies FlagRows;
+
+export type HistoryFlags = FlagValues<typeof flagRows>;
+
 /** `zoon history`: who changed or deleted a znode, and when. */
 export function defineHistoryCommand() {
-  return new Command("history")
+  return withFlags(new Command("history"), flagRows)
     .description("Show who changed or deleted a znode, and when.")
     .argument("<path>", "path of the znode, which need not exist any more")
-    .addOption(createDataDirOption())
-    .option("--below", "also show changes to the znode's descendants")
-    .option("--since <time>", "show only changes since this time")
-    .option("--json", "print one JSON object for each change")
     .addHelpText("after", more)
     .action(async (path, flags) => {
       const { runHistory } = await import("./run.ts");

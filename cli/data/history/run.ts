@@ -14,13 +14,7 @@ import { readTime, showTime } from "../../lib/kit/text/times.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { checkLogEnd } from "../../lib/current_data/log_end.ts";
-
-export interface HistoryFlags {
-  readonly dataDir?: string;
-  readonly below?: true;
-  readonly since?: string;
-  readonly json?: true;
-}
+import type { HistoryFlags } from "./command.ts";
 
 /** @returns The exit code. @throws {CliError} If the path or time is wrong, or the logs cannot be read. */
 export async function runHistory(path: string, flags: HistoryFlags): Promise<ExitCode> {

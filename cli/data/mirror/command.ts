@@ -1,7 +1,14 @@
 import { Command } from "@commander-js/extra-typings";
-import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
-import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
+import {
+  argument,
+  file,
+  type FlagRows,
+  type FlagValues,
+  port,
+  text,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 HOSTS are client ports of running servers, Zoon's or Apache's. The copy in DIRECTORY has all znodes
@@ -26,25 +33,34 @@ Examples:
   $ zoon mirror --promote /srv/copy
   $ zoon mirror --promote --members new1,new2,new3 /srv/copy`;
 
+const flagRows = {
+  "client-port": { value: port, about: "port for clients (default: none; with --promote 2181)" },
+  "client-address": {
+    value: text("host", "address"),
+    about: "address to listen on for read-only clients (default: 127.0.0.1)",
+  },
+  config: { value: file, about: "a zoo.cfg with the settings for connections between servers" },
+  promote: { about: "turn the copy into a separate ensemble" },
+  members: {
+    value: text("hosts"),
+    about: "with --promote: hosts of the new ensemble (default: a single server)",
+  },
+  json: { about: "print a JSON status line when the state changes, and every 10 seconds" },
+} satisfies FlagRows;
+
+export type MirrorFlags = FlagValues<typeof flagRows>;
+
 /** `zoon mirror`: a live copy of an ensemble, which can be promoted to a separate ensemble. */
 export function defineMirrorCommand() {
-  return withTlsFlags(
-    withValueRules(new Command("mirror"), { mayBeEmpty: ["--members"], mayOmitFirstArgument: true }),
-  )
+  return withFlags(withTlsFlags(new Command("mirror")), flagRows)
     .description("Keep a live copy of an ensemble, or promote that copy.")
     .usage("[options] <hosts> <directory>\n       zoon mirror --promote [options] <directory>")
-    .argument("[hosts]", "servers to copy from: host:port,host:port… (not with --promote)")
-    .argument("[directory]", "directory of the copy")
-    .option(
-      "--client-port <port>",
-      "port for clients (default: none; with --promote 2181)",
-      createWholeNumberParser(0, 65_535),
+    .addArgument(
+      argument("[hosts]", "address", "servers to copy from: host:port,host:port… (not with --promote)", {
+        isOmittedFirst: true,
+      }),
     )
-    .option("--client-address <host>", "address to listen on for read-only clients (default: 127.0.0.1)")
-    .option("--config <file>", "a zoo.cfg with the settings for connections between servers")
-    .option("--promote", "turn the copy into a separate ensemble")
-    .option("--members <hosts>", "with --promote: hosts of the new ensemble (default: a single server)")
-    .option("--json", "print a JSON status line when the state changes, and every 10 seconds")
+    .addArgument(argument("[directory]", "file", "directory of the copy"))
     .addHelpText("after", more)
     .action(async (hosts, directory, flags) => {
       const words = [hosts, directory].filter((word) => word !== undefined);

@@ -16,7 +16,7 @@ import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { findProcessUsingData } from "../../lib/server_data/data_user.ts";
 import { replaceWithTree } from "../../lib/server_data/replace_data.ts";
 import { makeMirrorStorage, readSource, removeSource } from "./copy_directory.ts";
-import type { MirrorFlags } from "./run.ts";
+import type { MirrorFlags } from "./command.ts";
 
 const onlyOldDataShowsMismatch =
   "The copy differed from the source's digest. Only the old data still shows " +

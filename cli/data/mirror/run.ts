@@ -22,15 +22,7 @@ import { buildMirrorConfig } from "./mirror_config.ts";
 import { buildMirrorReport, formatReportLine, type MirrorReport } from "./report.ts";
 import { askSource, fetchMembers, requireSameEnsemble } from "./source.ts";
 import { checkOpenFileLimit } from "../../lib/server_start/open_files.ts";
-
-/** Values of the flags of `zoon mirror`. */
-export interface MirrorFlags {
-  readonly clientPort?: number;
-  readonly clientAddress?: string;
-  readonly config?: string;
-  readonly members?: string;
-  readonly json?: true;
-}
+import type { MirrorFlags } from "./command.ts";
 
 const reportEveryMs = 500;
 const jsonEveryMs = 10_000;

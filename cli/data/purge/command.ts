@@ -1,5 +1,12 @@
 import { Command } from "@commander-js/extra-typings";
-import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
+import {
+  argument,
+  type FlagRows,
+  type FlagValues,
+  text,
+  wholeNumber,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Replaces ZooKeeper's zkCleanup.sh. The server may be running. Only snapshots and txn logs are
@@ -18,18 +25,25 @@ Examples:
   $ zoon purge /var/log/zookeeper /var/lib/zookeeper -n 5
   $ zoon purge /var/lib/zookeeper --older-than 7d`;
 
+const flagRows = {
+  keep: {
+    short: "n",
+    value: wholeNumber(3, 1_000_000, "count"),
+    about: "number of snapshots to keep, at least 3",
+  },
+  "older-than": { value: text("time"), about: "keep enough files to cover this period, such as 7d" },
+  "dry-run": { about: "only print what would be removed" },
+} satisfies FlagRows;
+
+export type PurgeFlags = FlagValues<typeof flagRows>;
+
 /** `zoon purge`: removes old snapshots and txn logs. */
 export function definePurgeCommand() {
-  return new Command("purge")
+  return withFlags(new Command("purge"), flagRows)
     .description("Delete old snapshots and txn logs.")
-    .argument("[directories...]", "dataDir; or dataLogDir and dataDir (default: those in zoo.cfg)")
-    .option(
-      "-n, --keep <count>",
-      "number of snapshots to keep, at least 3",
-      createWholeNumberParser(3, 1_000_000),
+    .addArgument(
+      argument("[directories...]", "file", "dataDir; or dataLogDir and dataDir (default: those in zoo.cfg)"),
     )
-    .option("--older-than <time>", "keep enough files to cover this period, such as 7d")
-    .option("--dry-run", "only print what would be removed")
     .addHelpText("after", more)
     .action(async (directories, flags) => {
       const { runPurge } = await import("./run.ts");

@@ -13,12 +13,7 @@ import {
   resolveConfigPath,
 } from "../../lib/server_config/installation.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
-
-export interface PurgeFlags {
-  readonly keep?: number;
-  readonly olderThan?: string;
-  readonly dryRun?: true;
-}
+import type { PurgeFlags } from "./command.ts";
 
 function readConfiguredDirectories(): string[] {
   const { storage } = loadZooCfg(resolveConfigPath());

@@ -1,4 +1,11 @@
 import { Command } from "@commander-js/extra-typings";
+import {
+  argument,
+  type FlagRows,
+  type FlagValues,
+  text,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 For an ensemble that is down because most of its servers are lost for good. One surviving server
@@ -17,14 +24,22 @@ Examples:
   $ zoon recover-quorum /etc/zookeeper/conf/zoo.cfg
   $ zoon recover-quorum /etc/zookeeper/conf/zoo.cfg /mnt/disk-of-zk2/zookeeper`;
 
+const flagRows = {
+  lost: {
+    value: text("ids"),
+    about: "ids of servers to treat as lost even if their ports answer, such as 2,3",
+  },
+  yes: { short: "y", about: "do not ask for confirmation" },
+} satisfies FlagRows;
+
+export type RecoverQuorumFlags = FlagValues<typeof flagRows>;
+
 /** `zoon recover-quorum`: lets one server continue alone after most of its ensemble was lost. */
 export function defineRecoverQuorumCommand() {
-  return new Command("recover-quorum")
+  return withFlags(new Command("recover-quorum"), flagRows)
     .description("Continue with one server after most are lost for good.")
-    .argument("<zoo.cfg>", "the surviving server; it must be stopped")
-    .argument("[data...]", "data directory or zoo.cfg of other surviving servers")
-    .option("--lost <ids>", "ids of servers to treat as lost even if their ports answer, such as 2,3")
-    .option("-y, --yes", "do not ask for confirmation")
+    .addArgument(argument("<zoo.cfg>", "file", "the surviving server; it must be stopped"))
+    .addArgument(argument("[data...]", "file", "data directory or zoo.cfg of other surviving servers"))
     .addHelpText("after", more)
     .action(async (zooCfg, data, flags) => {
       const { recoverQuorum } = await import("./run.ts");

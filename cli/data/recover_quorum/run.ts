@@ -21,16 +21,11 @@ import { makeOnlyMember } from "./list_only.ts";
 import { type OtherMember, probeMember } from "./other_member.ts";
 import { readSource, type Source } from "./sources.ts";
 import { formatFoundData, formatNextSteps, formatRecoveryPlan, formatServerIds } from "./texts.ts";
+import type { RecoverQuorumFlags } from "./command.ts";
 
 const mismatchAdvice =
   "There is a digest mismatch, so a start could replace the right tree with a wrong one.\n" +
   `Compare the servers before you start any: ${seeMismatchSteps}.`;
-
-/** Values of the flags of `zoon recover-quorum`. */
-export interface RecoverQuorumFlags {
-  readonly lost?: string;
-  readonly yes?: true;
-}
 
 /**
  * Makes a server the only member of its ensemble, with the newest data that is left.

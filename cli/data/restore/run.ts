@@ -1,22 +1,15 @@
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { readExactBackup } from "../../lib/server_data/read_backup.ts";
-import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { openSessionFromFlags, resolveServers } from "../../lib/connect/client_session.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { type PlanFlags, restorePath } from "../../lib/subtrees/plans/restore_path.ts";
+import { restorePath } from "../../lib/subtrees/plans/restore_path.ts";
 import { isJsonFile } from "../../lib/subtrees/subtree_json.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
-
-export interface RestoreFlags extends ClientFlags, PlanFlags {
-  readonly path: string;
-  readonly to?: string;
-  readonly missing?: true;
-  readonly delete?: true;
-}
+import type { RestoreFlags } from "./command.ts";
 
 /**
  * Writes the difference between a subtree of a backup and the ensemble, and prints it.

@@ -1,6 +1,13 @@
 import { Command } from "@commander-js/extra-typings";
-import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
 import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
+import {
+  argument,
+  file,
+  type FlagRows,
+  type FlagValues,
+  wholeNumber,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Replaces ZooKeeper's zkSnapShotToolkit.sh and zkSnapshotRecursiveSummaryToolkit.sh, with the same
@@ -24,16 +31,32 @@ Exit code: 0 done, 1 a snapshot is damaged, 2 wrong usage.
 Example:
   $ zoon snapshot compare -l snapshot.1a2 -r snapshot.2b0 -b 1000 -n 10`;
 
+const threshold = wholeNumber(0, 0x7fff_ffff, "count");
+
+const compareFlagRows = {
+  left: { short: "l", value: file, isRequired: true, about: "the left snapshot" },
+  right: { short: "r", value: file, isRequired: true, about: "the right snapshot" },
+  bytes: {
+    short: "b",
+    value: threshold,
+    isRequired: true,
+    about: "show differences of more than this many bytes",
+  },
+  nodes: {
+    short: "n",
+    value: threshold,
+    isRequired: true,
+    about: "show differences of more than this many znodes",
+  },
+  debug: { short: "d", about: "also print each comparison" },
+  interactive: { short: "i", about: "ask which level or subtree to print" },
+} satisfies FlagRows;
+
+export type CompareFlags = FlagValues<typeof compareFlagRows>;
+
 function defineCompareCommand() {
-  const threshold = createWholeNumberParser(0, 0x7fff_ffff);
-  return new Command("compare")
+  return withFlags(new Command("compare"), compareFlagRows)
     .description("Compare the sizes of the subtrees of two snapshots.")
-    .requiredOption("-l, --left <file>", "the left snapshot")
-    .requiredOption("-r, --right <file>", "the right snapshot")
-    .requiredOption("-b, --bytes <count>", "show differences of more than this many bytes", threshold)
-    .requiredOption("-n, --nodes <count>", "show differences of more than this many znodes", threshold)
-    .option("-d, --debug", "also print each comparison")
-    .option("-i, --interactive", "ask which level or subtree to print")
     .addHelpText("after", compareMore)
     .action(async (flags) => {
       const { compareSnapshots } = await import("./compare.ts");
@@ -41,21 +64,28 @@ function defineCompareCommand() {
     });
 }
 
+const flagRows = {
+  data: { short: "d", about: "print the data too, as base64" },
+  json: { about: "print one JSON array with names and sizes" },
+  sizes: { about: "print the count and size of each znode's descendants" },
+} satisfies FlagRows;
+
+export type SnapshotFlags = FlagValues<typeof flagRows>;
+
 /** `zoon snapshot`: shows the contents of a snapshot file. */
 export function defineSnapshotCommand() {
-  return withValueRules(new Command("snapshot"), { mayBeEmpty: ["path"] })
+  return withFlags(new Command("snapshot"), flagRows)
     .description("Print the znodes or subtree sizes of a snapshot file.")
-    .argument("<file>", "a snapshot.<zxid>, compressed or not")
-    .argument("[path]", "with --sizes: the znode to start from", "/")
+    .addArgument(argument("<file>", "file", "a snapshot.<zxid>, compressed or not"))
+    .addArgument(
+      argument("[path]", "text", "with --sizes: the znode to start from", { mayBeEmpty: true }).default("/"),
+    )
     .argument(
       "[depth]",
       "with --sizes: levels below the path; 0 for all",
       createWholeNumberParser(0, 1_000_000),
       0,
     )
-    .option("-d, --data", "print the data too, as base64")
-    .option("--json", "print one JSON array with names and sizes")
-    .option("--sizes", "print the count and size of each znode's descendants")
     .addCommand(defineCompareCommand())
     .addHelpText("after", more)
     .action(async (file, path, depth, flags) => {

@@ -8,15 +8,7 @@ import { newTree } from "../../lib/server_data/new_tree.ts";
 import { LineOutput } from "../../lib/kit/output.ts";
 import { decodeLines } from "../../lib/kit/text/lines.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-
-export interface CompareFlags {
-  readonly left: string;
-  readonly right: string;
-  readonly bytes: number;
-  readonly nodes: number;
-  readonly debug?: true;
-  readonly interactive?: true;
-}
+import type { CompareFlags } from "./command.ts";
 
 const interactiveHelp = `- Press enter to move to print current depth layer;
 - Type a number to jump to and print all nodes at a given depth;

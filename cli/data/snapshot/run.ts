@@ -15,12 +15,7 @@ import { LineOutput } from "../../lib/kit/output.ts";
 import { readDisk } from "../../lib/server_data/reading_progress.ts";
 import { formatLikeJavaDate } from "../../lib/kit/text/java_date.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-
-export interface SnapshotFlags {
-  readonly data?: true;
-  readonly json?: true;
-  readonly sizes?: true;
-}
+import type { SnapshotFlags } from "./command.ts";
 
 /** @returns The exit code. @throws {CliError} If the file is not an intact snapshot, or lacks the path. */
 export function runSnapshot(file: string, path: string, depth: number, flags: SnapshotFlags): ExitCode {

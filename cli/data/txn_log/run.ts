@@ -15,15 +15,7 @@ import { adviseOnDamage, findStorage } from "../../lib/server_data/server_storag
 import { readZxid } from "../../lib/kit/text/times.ts";
 import { formatTxnLine } from "./txn_text.ts";
 import { runCallBlocking } from "../../../src/base/file_calls.ts";
-
-export interface TxnLogFlags {
-  readonly dump?: true;
-  readonly recover?: true;
-  readonly yes?: true;
-  readonly verbose?: true;
-  readonly chop?: true;
-  readonly zxid?: string;
-}
+import type { TxnLogFlags } from "./command.ts";
 
 /** A copy is written in pieces of this size, in bytes. */
 const chunkBytes = 256 * 1024;

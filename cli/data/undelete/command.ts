@@ -1,6 +1,7 @@
-import { createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
-import { createDataDirOption, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
-import { planHelp, showDataHelp } from "../../lib/subtrees/plans/plan_flags.ts";
+import { type ClientFlags, createClientCommand, serversHelp } from "../../lib/connect/client_flags.ts";
+import { dataDirFlag, timesHelp } from "../../lib/server_data/look_back/past_flags.ts";
+import { planFlagRows } from "../../lib/subtrees/plans/plan_flags.ts";
+import { argument, type FlagRows, type FlagValues, text } from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 It finds the last deletion of the znode in the txn logs, loads the state before it, and writes the
@@ -25,18 +26,22 @@ Examples:
   $ zoon undelete /app -s zk1:2181,zk2:2181 --data-dir /var/lib/zookeeper
   $ zoon undelete /app/config --to /app/config-old --at "yesterday 14:00"`;
 
+const flagRows = {
+  to: { value: text("path", "znode"), about: "restore it to another path; the parent must exist" },
+  at: { value: text("time|zxid"), about: "use the state at this time (default: before it was deleted)" },
+  "data-dir": dataDirFlag,
+  "dry-run": { about: "only print the planned changes and the plan's id" },
+  ...planFlagRows,
+  json: { about: "print one JSON object for each znode" },
+} satisfies FlagRows;
+
+export type UndeleteFlags = ClientFlags & FlagValues<typeof flagRows>;
+
 /** `zoon undelete`: puts a deleted znode back. */
 export function defineUndeleteCommand() {
-  return createClientCommand("undelete")
+  return createClientCommand("undelete", flagRows)
     .description("Restore a deleted znode and its subtree.")
-    .argument("<path>", "path of the deleted znode")
-    .option("--to <path>", "restore it to another path; the parent must exist")
-    .option("--at <time|zxid>", "use the state at this time (default: before it was deleted)")
-    .addOption(createDataDirOption())
-    .option("--dry-run", "only print the planned changes and the plan's id")
-    .option("--plan <id>", planHelp)
-    .option("--show-data", showDataHelp)
-    .option("--json", "print one JSON object for each znode")
+    .addArgument(argument("<path>", "znode", "path of the deleted znode"))
     .addHelpText("after", more)
     .action(async (path, flags) => {
       const { runUndelete } = await import("./run.ts");

@@ -3,7 +3,6 @@ import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import type { ClientFlags } from "../../lib/connect/client_flags.ts";
 import { openSessionFromFlags } from "../../lib/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { chooseTargetData } from "../../lib/server_data/look_back/target_data.ts";
@@ -11,17 +10,12 @@ import { findPastFiles, formatMoment } from "../../lib/server_data/look_back/loa
 import { checkLogEnd, loadCheckedMoment } from "../../lib/current_data/log_end.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { ephemeralError, loadTreeBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
-import { type PlanFlags, restorePath } from "../../lib/subtrees/plans/restore_path.ts";
+import { restorePath } from "../../lib/subtrees/plans/restore_path.ts";
 import { readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { readZnodeContent } from "../../lib/subtrees/tree_znodes.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-
-export interface UndeleteFlags extends ClientFlags, PlanFlags {
-  readonly to?: string;
-  readonly at?: string;
-  readonly dataDir?: string;
-}
+import type { UndeleteFlags } from "./command.ts";
 
 /** @returns The exit code. @throws {CliError} If the znode cannot be found or restored. */
 export async function runUndelete(path: string, given: UndeleteFlags): Promise<ExitCode> {

@@ -6,7 +6,8 @@ import { wrongUsage } from "../kit/errors.ts";
 import { readFile } from "../kit/files/read_file.ts";
 import { getBuiltInProperty } from "../connect/java_properties.ts";
 import { isSameDirectory } from "./same_directory.ts";
-import { type ConfigFlags, configFlags } from "./server_flags.ts";
+import { serverFlagRows, type ServerFlags } from "./server_flags.ts";
+import { toCamelCase } from "../kit/command_line/flag_rows.ts";
 
 /** Commands of Apache's zkServer.sh. */
 const serverScriptWords: ReadonlySet<string> = new Set([
@@ -24,7 +25,10 @@ const serverScriptWords: ReadonlySet<string> = new Set([
  *
  * @throws {CliError} If `--set` or `--id` is malformed. The values of keys are checked later.
  */
-export function collectConfigSources(file: string | undefined, flags: ConfigFlags = {}): ConfigSources {
+export function collectConfigSources(
+  file: string | undefined,
+  flags: Partial<ServerFlags> = {},
+): ConfigSources {
   if (file !== undefined && serverScriptWords.has(file) && !existsSync(file)) {
     throw wrongUsage(
       `"${file}" is a zkServer.sh command. With Zoon, "zoon server [zoo.cfg]" runs a server in the foreground until ` +
@@ -32,9 +36,9 @@ export function collectConfigSources(file: string | undefined, flags: ConfigFlag
     );
   }
   const overrides: ConfigEntry[] = (flags.set ?? []).map(readSetting);
-  for (const [flag, key] of Object.entries(configFlags) as [keyof typeof configFlags, string][]) {
-    const value = flags[flag];
-    if (value !== undefined) overrides.push(parseOverride(key, value, flagName(flag)));
+  for (const [flag, row] of Object.entries(serverFlagRows)) {
+    const value = flags[toCamelCase(flag) as keyof ServerFlags];
+    if ("key" in row && typeof value === "string") overrides.push(parseOverride(row.key, value, `--${flag}`));
   }
   return {
     file,
@@ -76,10 +80,6 @@ function parseOverride(key: string, value: string, where: string): ConfigEntry {
   }
   const isDirectory = (key === "dataDir" || key === "dataLogDir") && value !== "";
   return { key, value: isDirectory ? resolve(value) : value, where, override: true };
-}
-
-function flagName(name: string): string {
-  return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
 
 function readServerId(id: string | undefined): number | undefined {

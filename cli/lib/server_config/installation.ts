@@ -12,7 +12,7 @@ import { findInstalledZooCfg } from "../connect/which_server/installed_config.ts
 import { collectConfigSources } from "./config_sources.ts";
 import { writeErr } from "../kit/output.ts";
 import { isSameDirectory } from "./same_directory.ts";
-import type { ConfigFlags } from "./server_flags.ts";
+import type { ServerFlags } from "./server_flags.ts";
 
 const bitnami = "/opt/bitnami/zookeeper/conf";
 
@@ -83,7 +83,7 @@ export function readEnvFileVariable(name: string, zooCfg?: string): string | und
 export function readConfig<T>(
   zooCfg: string | undefined,
   read: (sources: ConfigSources) => T,
-  flags?: ConfigFlags,
+  flags?: Partial<ServerFlags>,
 ): T {
   try {
     return read(collectConfigSources(zooCfg, flags));

@@ -1,6 +1,14 @@
 import { Command } from "@commander-js/extra-typings";
-import { createMillisecondsParser } from "../../lib/kit/command_line/flags.ts";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
+import {
+  argument,
+  file,
+  type FlagRows,
+  type FlagValues,
+  hosts,
+  milliseconds,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Given a zoo.cfg, it checks that file, loads the data as a server would at its next start, and checks
@@ -18,19 +26,24 @@ Examples:
   $ zoon doctor --log /var/log/zookeeper/zookeeper.log
   $ zoon doctor --json | jq '.findings[].advice'`;
 
+const flagRows = {
+  server: { short: "s", value: hosts, about: "servers to examine: host:port,host:port…" },
+  log: { value: file, about: "log of a Zoon or Apache server, to search for signs of trouble" },
+  timeout: {
+    value: milliseconds(600_000),
+    about:
+      "timeout for each answer, in ms or with a unit such as 5s (default: 2s for a server's first answer, then 5s)",
+  },
+  json: { about: "print one JSON object" },
+} satisfies FlagRows;
+
+export type DoctorFlags = FlagValues<typeof flagRows> & { readonly zooCfg?: string };
+
 /** `zoon doctor`: what is wrong with a configuration or an ensemble. */
 export function defineDoctorCommand() {
-  return withTlsFlags(new Command("doctor"))
+  return withFlags(withTlsFlags(new Command("doctor")), flagRows)
     .description("Check a zoo.cfg or an ensemble for common problems.")
-    .argument("[zoo_cfg]", "configuration to examine, with its directories")
-    .option("-s, --server <hosts>", "servers to examine: host:port,host:port…")
-    .option("--log <file>", "log of a Zoon or Apache server, to search for signs of trouble")
-    .option(
-      "--timeout <time>",
-      "timeout for each answer, in ms or with a unit such as 5s (default: 2s for a server's first answer, then 5s)",
-      createMillisecondsParser(600_000),
-    )
-    .option("--json", "print one JSON object")
+    .addArgument(argument("[zoo_cfg]", "file", "configuration to examine, with its directories"))
     .addHelpText("after", more)
     .action(async (zooCfg, flags) => {
       const { runDoctor } = await import("./run.ts");

@@ -15,15 +15,7 @@ import { checkServers } from "../../lib/checks/server_checks.ts";
 import { addLocalRemedy } from "../../lib/status/local_remedy.ts";
 import { watchMismatchCounts } from "../../lib/status/mismatch_count.ts";
 import { examineServer } from "../../lib/status/server_evidence.ts";
-
-/** Values of the flags of `zoon doctor`. */
-export interface DoctorFlags {
-  readonly zooCfg: string | undefined;
-  readonly server?: string;
-  readonly log?: string;
-  readonly timeout?: number;
-  readonly json?: true;
-}
+import type { DoctorFlags } from "./command.ts";
 
 /** Timeout for the first reply. That reply is small, so a short timeout detects a frozen server quickly. */
 const firstAnswerMsMax = 2000;

@@ -1,6 +1,12 @@
 import { Command } from "@commander-js/extra-typings";
-import { createMillisecondsParser } from "../../lib/kit/command_line/flags.ts";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
+import {
+  argument,
+  type FlagRows,
+  milliseconds,
+  text,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 For health probes of containers and load balancers: it needs neither a shell nor nc. Works with
@@ -21,19 +27,21 @@ Examples:
   $ zoon health --ready zoo.cfg
   $ zoon health -s 127.0.0.1:2182 --timeout 500ms`;
 
+const flagRows = {
+  server: { short: "s", value: text("host:port", "address"), about: "server to ask" },
+  ready: { about: "healthy only if the server also serves clients" },
+  timeout: {
+    value: milliseconds(600_000),
+    default: "2000",
+    about: "timeout for the answer, in ms or with a unit such as 5s",
+  },
+} satisfies FlagRows;
+
 /** `zoon health`: an exit code for probes. */
 export function defineHealthCommand() {
-  return withTlsFlags(new Command("health"))
+  return withFlags(withTlsFlags(new Command("health")), flagRows)
     .description("Check one server, and exit with 0 if it is healthy.")
-    .argument("[zoo_cfg]", "configuration of the server to ask")
-    .option("-s, --server <host:port>", "server to ask")
-    .option("--ready", "healthy only if the server also serves clients")
-    .option(
-      "--timeout <time>",
-      "timeout for the answer, in ms or with a unit such as 5s",
-      createMillisecondsParser(600_000),
-      2_000,
-    )
+    .addArgument(argument("[zoo_cfg]", "file", "configuration of the server to ask"))
     .addHelpText("after", more)
     .action(async (zooCfg, { server, ready, timeout }) => {
       const { runHealth } = await import("./run.ts");

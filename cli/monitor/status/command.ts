@@ -1,6 +1,13 @@
 import { Command } from "@commander-js/extra-typings";
-import { createMillisecondsParser } from "../../lib/kit/command_line/flags.ts";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
+import {
+  argument,
+  type FlagRows,
+  type FlagValues,
+  hosts,
+  milliseconds,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 It sends the four-letter words srvr and mntr to each server, Zoon's or Apache's. Without -s it asks
@@ -16,19 +23,23 @@ Examples:
   $ zoon status -s zk1:2181,zk2:2181,zk3:2181
   $ zoon status --json | jq .leader`;
 
+const flagRows = {
+  server: { short: "s", value: hosts, about: "servers to ask: host:port,host:port…" },
+  timeout: {
+    value: milliseconds(600_000),
+    default: "2000",
+    about: "timeout for each server, in ms or with a unit such as 5s",
+  },
+  json: { about: "print one JSON object" },
+} satisfies FlagRows;
+
+export type StatusFlags = FlagValues<typeof flagRows> & { readonly zooCfg?: string };
+
 /** `zoon status`: shows state and load of the servers. */
 export function defineStatusCommand() {
-  return withTlsFlags(new Command("status"))
+  return withFlags(withTlsFlags(new Command("status")), flagRows)
     .description("Show the leader and each server's load.")
-    .argument("[zoo_cfg]", "configuration that lists the servers to ask")
-    .option("-s, --server <hosts>", "servers to ask: host:port,host:port…")
-    .option(
-      "--timeout <time>",
-      "timeout for each server, in ms or with a unit such as 5s",
-      createMillisecondsParser(600_000),
-      2_000,
-    )
-    .option("--json", "print one JSON object")
+    .addArgument(argument("[zoo_cfg]", "file", "configuration that lists the servers to ask"))
     .addHelpText("after", more)
     .action(async (zooCfg, flags) => {
       const { runStatus } = await import("./run.ts");

@@ -9,13 +9,7 @@ import {
 } from "../../lib/server_config/installed_server.ts";
 import { printAnswer } from "../../lib/kit/servers_answer.ts";
 import { askStatus } from "../../lib/status/status_answer.ts";
-
-export interface StatusFlags {
-  readonly zooCfg?: string;
-  readonly server?: string;
-  readonly timeout: number;
-  readonly json?: true;
-}
+import type { StatusFlags } from "./command.ts";
 
 /** Asks the servers and prints a table. @throws {CliError} The connection string is not valid. */
 export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags): Promise<ExitCode> {

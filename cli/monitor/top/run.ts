@@ -11,14 +11,7 @@ import { chooseStyler, supportsCursorMovement } from "../../lib/kit/text/style.t
 import { computeEnsembleLoad, type EnsembleLoad, type Measurement } from "./load.ts";
 import { formatLoadScreen } from "./load_text.ts";
 import { askForTraffic, explainMissingTraffic } from "./traffic.ts";
-
-export interface TopFlags {
-  readonly server?: string;
-  readonly interval: number;
-  readonly count?: number;
-  readonly timeout: number;
-  readonly json?: true;
-}
+import type { TopFlags } from "./command.ts";
 
 const words: readonly EvidenceWord[] = ["srvr", "mntr", "cons", "dirs"];
 const shortestIntervalMs = 100;

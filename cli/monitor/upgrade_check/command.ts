@@ -1,6 +1,12 @@
 import { Command } from "@commander-js/extra-typings";
-import { createMillisecondsParser } from "../../lib/kit/command_line/flags.ts";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
+import {
+  argument,
+  type FlagRows,
+  type FlagValues,
+  milliseconds,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Given addresses, it asks the running servers, Zoon's or Apache's, and prints the order in which to
@@ -14,18 +20,28 @@ Examples:
   $ zoon upgrade-check zk1:2181,zk2:2181,zk3:2181
   $ zoon upgrade-check /etc/zookeeper/conf`;
 
+const flagRows = {
+  timeout: {
+    value: milliseconds(600_000),
+    default: "5000",
+    about: "timeout for each answer, in ms or with a unit such as 5s",
+  },
+  json: { about: "print one JSON object" },
+} satisfies FlagRows;
+
+export type UpgradeCheckFlags = FlagValues<typeof flagRows>;
+
 /** `zoon upgrade-check`: whether this version can replace the running servers. */
 export function defineUpgradeCheckCommand() {
-  return withTlsFlags(new Command("upgrade-check"))
+  return withFlags(withTlsFlags(new Command("upgrade-check")), flagRows)
     .description("Check that this version can replace the running servers.")
-    .argument("<servers_or_path>", "host:port,host:port…, or a zoo.cfg, its directory or a data directory")
-    .option(
-      "--timeout <time>",
-      "timeout for each answer, in ms or with a unit such as 5s",
-      createMillisecondsParser(600_000),
-      5_000,
+    .addArgument(
+      argument(
+        "<servers_or_path>",
+        "file",
+        "host:port,host:port…, or a zoo.cfg, its directory or a data directory",
+      ),
     )
-    .option("--json", "print one JSON object")
     .addHelpText("after", more)
     .action(async (target, flags) => {
       const { runUpgradeCheck } = await import("./run.ts");

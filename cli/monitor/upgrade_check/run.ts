@@ -31,12 +31,7 @@ import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan
 import { checkStartScript } from "./start_script.ts";
 import { checkTlsFiles } from "./tls_files.ts";
 import { checkTreeFitsLimit } from "./tree_fit.ts";
-
-/** Values of the flags of `zoon upgrade-check`. */
-export interface UpgradeCheckFlags {
-  readonly timeout: number;
-  readonly json?: true;
-}
+import type { UpgradeCheckFlags } from "./command.ts";
 
 /**
  * @returns 0 if the upgrade can start.

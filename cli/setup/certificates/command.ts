@@ -1,5 +1,13 @@
 import { Command } from "@commander-js/extra-typings";
-import { collect, createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
+import {
+  argument,
+  type FlagRows,
+  type FlagValues,
+  repeated,
+  text,
+  wholeNumber,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Creates a certificate authority in DIR (ca.pem, ca.key), and for each host and client a file with
@@ -17,20 +25,24 @@ Examples:
   $ zoon certificates certs --renew
   $ zoon certificates certs --revoke billing`;
 
+const flagRows = {
+  client: { value: repeated(text("name")), about: "name of a client; may be repeated (default: client)" },
+  days: { value: wholeNumber(1, 3650), about: "days until a new certificate expires (default: 365)" },
+  renew: { about: "replace existing certificates" },
+  revoke: {
+    value: repeated(text("name")),
+    about: "revoke the certificate of a client or host; may be repeated",
+  },
+} satisfies FlagRows;
+
+export type CertificateFlags = FlagValues<typeof flagRows>;
+
 /** `zoon certificates`: makes certificates for servers and clients. */
 export function defineCertificatesCommand() {
-  return new Command("certificates")
+  return withFlags(new Command("certificates"), flagRows)
     .description("Create TLS certificates for servers and clients.")
-    .argument("<dir>", "directory of the certificates")
+    .addArgument(argument("<dir>", "file", "directory of the certificates"))
     .argument("[hosts...]", "host names or addresses of the servers")
-    .option("--client <name>", "name of a client; may be repeated (default: client)", collect)
-    .option(
-      "--days <n>",
-      "days until a new certificate expires (default: 365)",
-      createWholeNumberParser(1, 3650),
-    )
-    .option("--renew", "replace existing certificates")
-    .option("--revoke <name>", "revoke the certificate of a client or host; may be repeated", collect)
     .addHelpText("after", more)
     .action(async (directory, hosts, flags) => {
       const { runCertificates } = await import("./run.ts");

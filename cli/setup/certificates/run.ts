@@ -13,13 +13,7 @@ import {
   checkNames,
   shortenIpv6Address,
 } from "../../lib/certificates/certificate_files.ts";
-
-export interface CertificateFlags {
-  readonly client?: readonly string[];
-  readonly days?: number;
-  readonly renew?: boolean;
-  readonly revoke?: readonly string[];
-}
+import type { CertificateFlags } from "./command.ts";
 
 /** Names by which every server can be reached from its own machine. */
 const ownHosts: readonly string[] = ["localhost", "127.0.0.1", "::1"];
@@ -29,14 +23,14 @@ const securePort = 2281;
 export async function runCertificates(
   directory: string,
   hosts: readonly string[],
-  { client, days = 365, renew = false, revoke = [] }: CertificateFlags,
+  { client, days = 365, renew, revoke = [] }: CertificateFlags,
 ): Promise<ExitCode> {
   const owners: Owner[] = [
     ...hosts.map(parseServerNames),
     ...(client ?? []).map((name) => ({ name: checkClientName(name) })),
   ];
   checkNames([...owners.map(({ name }) => name), ...revoke]);
-  const terms = { days, renew };
+  const terms = { days, renew: renew === true };
   if (revoke.length > 0 && owners.length > 0) {
     throw wrongUsage("--revoke cannot be combined with hosts or --client");
   }

@@ -1,6 +1,7 @@
 import { Argument, Command } from "@commander-js/extra-typings";
 import { writeOut } from "../../lib/kit/output.ts";
 import type { ExpectInShell } from "./read_words.ts";
+import { argument, type FlagRows, text, withFlags } from "../../lib/kit/command_line/flag_rows.ts";
 
 const shells = ["bash", "zsh", "fish", "powershell"] as const;
 
@@ -23,11 +24,17 @@ export function defineCompletionCommand() {
     .action(async (shell) => writeOut((await import("./scripts.ts")).scripts[shell]));
 }
 
+const completeFlagRows = {
+  bash: {
+    value: text("breaks", "data"),
+    about: "the argument is the line as typed; Bash splits words at these characters",
+  },
+} satisfies FlagRows;
+
 /** `zoon complete -- WORDS…`: called by completion scripts. The last word is the one at the cursor. */
 export function defineCompleteCommand(expectInShell: ExpectInShell) {
-  return new Command("complete")
-    .argument("[words...]")
-    .option("--bash <breaks>", "the argument is the line as typed; Bash splits words at these characters")
+  return withFlags(new Command("complete"), completeFlagRows)
+    .addArgument(argument("[words...]", "data"))
     .action(async (words, { bash }, command) => {
       const { runComplete } = await import("./run.ts");
       writeOut(await runComplete(command.parent!, words, bash, expectInShell));

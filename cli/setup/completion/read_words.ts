@@ -1,6 +1,7 @@
 /** Uses the command definitions to find what may come next on a command line. */
-import type { CommandUnknownOpts, Option } from "@commander-js/extra-typings";
+import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { type Expected, type Offer, offerWords } from "../../lib/kit/command_line/expected_word.ts";
+import { getArgumentRow, getValue, type Kind } from "../../lib/kit/command_line/flag_rows.ts";
 
 /** Finds what may be completed next in a command of `zoon shell`. */
 export type ExpectInShell = (before: readonly string[], isFlag: boolean) => Promise<Expected>;
@@ -43,7 +44,9 @@ export async function readWords(
       const option = command.options.find(({ short, long }) => [short, long, long?.slice(1)].includes(name));
       if (option === undefined) continue;
       const value = option.required ? attached ?? before[++at] : "true";
-      if (value === undefined) return { expected: findValueCompletions(option), flags };
+      if (value === undefined) {
+        return { expected: findValueCompletions(getValue(option)?.kind, option.argChoices), flags };
+      }
       (flags[option.attributeName()] ??= []).push(value);
     }
   }
@@ -53,9 +56,9 @@ export async function readWords(
   return { expected: isFlag ? listFlags(command) : findOperandCompletions(command, operands.length), flags };
 }
 
-function findValueCompletions({ argChoices, flags }: Option): Expected {
-  if (argChoices !== undefined) return offerWords(argChoices);
-  return /<(?:hosts?|time|ms|n|port|credentials)\b/.test(flags) ? [] : "file";
+function findValueCompletions(kind: Kind | undefined, choices: readonly string[] | undefined): Expected {
+  if (choices !== undefined) return offerWords(choices);
+  return kind === "file" || kind === "input" ? "file" : kind === "znode" ? "path" : [];
 }
 
 function listFlags(command: CommandUnknownOpts): Offer[] {
@@ -70,8 +73,10 @@ function findOperandCompletions(command: CommandUnknownOpts, index: number): Exp
   if (index === 0 && children.length > 0) {
     return children.map((each) => ({ word: each.name(), about: each.description() }));
   }
-  const argument = command.registeredArguments.at(index);
-  if (argument?.argChoices !== undefined) return offerWords(argument.argChoices);
-  const connects = command.options.some(({ long }) => long === "--session-timeout");
-  return connects && argument?.name() === "path" ? "path" : "file";
+  const last = command.registeredArguments.at(-1);
+  const argument = command.registeredArguments.at(index) ?? (last?.variadic ? last : undefined);
+  if (argument === undefined) return [];
+  const { kind } = getArgumentRow(argument);
+  // The command line of another program may name files.
+  return kind === "data" ? "file" : findValueCompletions(kind, argument.argChoices);
 }

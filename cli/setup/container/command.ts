@@ -1,4 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
+import { argument, type FlagRows, withFlags } from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 This is the entry point of Zoon's container image. It accepts the environment variables of the
@@ -13,13 +14,18 @@ Examples:
   $ docker run -it zoon zkCli.sh -server zk1
   $ zoon container --print`;
 
+const flagRows = {
+  print: { about: "print the zoo.cfg and do not start" },
+} satisfies FlagRows;
+
 /** `zoon container`: a server configured by environment variables. */
 export function defineContainerCommand() {
-  return new Command("container")
+  return withFlags(new Command("container"), flagRows)
     .description("Run a server that is configured by the variables of ZooKeeper's container images.")
-    .argument("[command...]", "another command to run in place of the server, such as zkCli.sh")
+    .addArgument(
+      argument("[command...]", "data", "another command to run in place of the server, such as zkCli.sh"),
+    )
     .passThroughOptions()
-    .option("--print", "print the zoo.cfg and do not start")
     .addHelpText("after", more)
     .action(async (command, flags) => {
       const { runContainer } = await import("./run.ts");

@@ -1,5 +1,6 @@
 import { Argument, Command } from "@commander-js/extra-typings";
 import { listPages } from "./read_pages.ts" with { type: "macro" };
+import { argument } from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 Without a page it lists all pages. On a terminal it shows a long page with $PAGER, or else with less.
@@ -20,7 +21,7 @@ export function defineGuideCommand() {
   return new Command("help guide")
     .description("Print a page of the manual.")
     .addArgument(page)
-    .argument("[terms...]", "print only the sections and rows that contain these words")
+    .addArgument(argument("[terms...]", "data", "print only the sections and rows that contain these words"))
     // A term may be a flag: zoon help guide bench --rate
     .passThroughOptions()
     .addHelpText("after", more)

@@ -1,6 +1,14 @@
 import { Command } from "@commander-js/extra-typings";
-import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
+import {
+  argument,
+  directory,
+  type FlagRows,
+  type FlagValues,
+  hosts,
+  wholeNumber,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
 It makes certificates in DIR, and says for each step which lines of zoo.cfg to change and which
@@ -25,15 +33,24 @@ Examples:
   $ zoon secure certs -s zk1:2181,zk2:2181,zk3:2181
   $ zoon secure certs -s zk1:2181,zk2:2181,zk3:2181 --step 3`;
 
+const flagRows = {
+  server: { short: "s", value: hosts, about: "all servers: host:port,host:port…" },
+  "secure-port": { value: wholeNumber(1, 65_535, "port"), default: "2281", about: "client port for TLS" },
+  path: {
+    value: directory,
+    default: "/etc/zookeeper",
+    about: "where the certificates will be stored on the servers",
+  },
+  step: { value: wholeNumber(1, 3), about: "begin with this step" },
+} satisfies FlagRows;
+
+export type SecureFlags = FlagValues<typeof flagRows>;
+
 /** `zoon secure`: guides an operator while a running ensemble changes to TLS. */
 export function defineSecureCommand() {
-  return withTlsFlags(new Command("secure"))
+  return withFlags(withTlsFlags(new Command("secure")), flagRows)
     .description("Switch a running ensemble to TLS without downtime.")
-    .argument("<dir>", "directory of the certificates")
-    .option("-s, --server <hosts>", "all servers: host:port,host:port…")
-    .option("--secure-port <port>", "client port for TLS", createWholeNumberParser(1, 65_535), 2281)
-    .option("--path <dir>", "where the certificates will be stored on the servers", "/etc/zookeeper")
-    .option("--step <n>", "begin with this step", createWholeNumberParser(1, 3))
+    .addArgument(argument("<dir>", "file", "directory of the certificates"))
     .addHelpText("after", more)
     .action(async (directory, flags) => {
       const { runSecure } = await import("./run.ts");

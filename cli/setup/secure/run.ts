@@ -10,13 +10,7 @@ import { adviseOnOpenPort, describeOpenPort, describePort, tryPorts } from "../.
 import { type Certificates, prepareCertificates } from "./certificates.ts";
 import { answerMs, RestartedServers, type Step } from "./restarted_servers.ts";
 import { buildSteps } from "./steps.ts";
-
-export interface SecureFlags {
-  readonly server?: string;
-  readonly securePort: number;
-  readonly path: string;
-  readonly step?: number;
-}
+import type { SecureFlags } from "./command.ts";
 
 /**
  * @returns 0 when the last step is done, and no port of any member answers without a certificate.

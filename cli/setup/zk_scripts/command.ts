@@ -1,7 +1,13 @@
 import { Command } from "@commander-js/extra-typings";
-import { withValueRules } from "../../lib/kit/command_line/flag_checks.ts";
-import { createWholeNumberParser } from "../../lib/kit/command_line/flags.ts";
 import { scriptNames } from "./names.ts";
+import {
+  argument,
+  file,
+  type FlagRows,
+  type FlagValues,
+  wholeNumber,
+  withFlags,
+} from "../../lib/kit/command_line/flag_rows.ts";
 
 const linksHelp = `
 Each script sources zookeeper-env.sh and java.env, and does what ZooKeeper's script of that name does.
@@ -21,7 +27,7 @@ Examples:
 export function defineInstallLinksCommand() {
   return new Command("install-links")
     .description("Install replacements for zkServer.sh, zkCli.sh and others.")
-    .argument("<dir>", "directory for the scripts")
+    .addArgument(argument("<dir>", "file", "directory for the scripts"))
     .addHelpText("after", linksHelp)
     .action(async (directory) => {
       const { installLinks } = await import("./install_links.ts");
@@ -31,10 +37,18 @@ export function defineInstallLinksCommand() {
 
 /** `zkServer.sh`; hidden in the help of `zoon`. */
 export function defineZkServerCommand() {
-  return withValueRules(new Command("zk-server"), { mayBeEmpty: ["action", "zoo_cfg"] })
+  return new Command("zk-server")
     .description("Do what zkServer.sh does.")
-    .argument("[action]", "start, start-foreground, stop, restart, status, version or print-cmd")
-    .argument("[zoo_cfg]", "name of the file in the configuration directory, or a path")
+    .addArgument(
+      argument("[action]", "text", "start, start-foreground, stop, restart, status, version or print-cmd", {
+        mayBeEmpty: true,
+      }),
+    )
+    .addArgument(
+      argument("[zoo_cfg]", "text", "name of the file in the configuration directory, or a path", {
+        mayBeEmpty: true,
+      }),
+    )
     .addHelpText("after", "\n--config DIR sets the configuration directory (default: $ZOOCFGDIR).")
     .action(async (action, file) => {
       const { runZkServer } = await import("./zk_server.ts");
@@ -42,12 +56,17 @@ export function defineZkServerCommand() {
     });
 }
 
+const initializeFlagRows = {
+  configfile: { value: file, about: "the server's zoo.cfg" },
+  myid: { value: wholeNumber(0, 1e15 - 1), about: "the server's id in the ensemble" },
+  force: { about: "delete existing data" },
+} satisfies FlagRows;
+
+export type InitializeFlags = FlagValues<typeof initializeFlagRows>;
+
 /** `zkServer-initialize.sh`; hidden in the help of `zoon`. */
 export function defineInitializeCommand() {
-  return new Command("zk-server-initialize")
+  return withFlags(new Command("zk-server-initialize"), initializeFlagRows)
     .description("Create the data directories of a new server, as zkServer-initialize.sh does.")
-    .option("--configfile <file>", "the server's zoo.cfg")
-    .option("--myid <n>", "the server's id in the ensemble", createWholeNumberParser(0, 1e15 - 1))
-    .option("--force", "delete existing data")
     .action(async (flags) => (await import("./initialize.ts")).initialize(flags));
 }

@@ -16,12 +16,7 @@ import {
   readZooCfgValues,
   resolveConfigPath,
 } from "../../lib/server_config/installation.ts";
-
-interface InitializeFlags {
-  readonly configfile?: string;
-  readonly myid?: number;
-  readonly force?: true;
-}
+import type { InitializeFlags } from "./command.ts";
 
 /**
  * Does what ZooKeeper's zkServer-initialize.sh does: creates empty data directories, `myid`, and the file

@@ -48,7 +48,7 @@ export const configCommand = defineCommand({
 const reconfigFlags = {
   stat: { short: "s", about: "Print the Stat too" },
   version: { short: "v", value: "version", about: "Only if the config has this version, in hexadecimal" },
-  file: { value: "path", about: "Local file with the complete new member list" },
+  file: { value: "path", kind: "file", about: "Local file with the complete new member list" },
   members: { value: "members", about: "The complete new member list", repeats: true },
   add: { value: "members", about: "Members to add or change", repeats: true },
   remove: { value: "ids", about: "Members to remove", repeats: true },

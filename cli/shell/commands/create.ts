@@ -29,6 +29,7 @@ const flags = {
   ttl: {
     short: "t",
     value: "ttl",
+    kind: "time",
     read: readTtl,
     about:
       "Delete the znode if it has no children and is unchanged for this long (in ms, or with a unit: 5s)",

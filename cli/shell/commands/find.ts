@@ -12,7 +12,7 @@ const flags = {
     value: "pattern",
     about: "Only znodes whose name matches this pattern: * stands for any text, ? for one character",
   },
-  data: { short: "d", value: "text", about: "Only znodes whose data contains this text" },
+  data: { short: "d", value: "text", kind: "data", about: "Only znodes whose data contains this text" },
   ephemeral: { short: "e", about: "Only ephemeral znodes" },
   "with-data": { about: "Print each path with its data" },
 } as const satisfies FlagTable;

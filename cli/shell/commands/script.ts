@@ -106,7 +106,7 @@ export const sleepCommand = defineCommand({
   family: "scripts",
   usage: "time",
   about: "Pause, keeping the session alive",
-  operands: [{ name: "time", kind: [], check: parseWaitMs }],
+  operands: [{ name: "time", kind: "time", check: parseWaitMs }],
   details: "Write a time like 500ms, 5s or 2m. A number alone means seconds.",
   examples: ["sleep 5s"],
   needsSession: false,

@@ -20,6 +20,7 @@ export const statusCommand = defineCommand({
     server: { short: "s", value: "hosts", about: "Servers to query (default: this shell's servers)" },
     timeout: {
       value: "time",
+      kind: "time",
       read: makeDurationParser(600_000),
       about: "Time limit for each server (default: 2s)",
     },
@@ -36,8 +37,13 @@ export const statusCommand = defineCommand({
 const actions = [...serverActionNames, "status", "down"];
 
 export const ensembleFlags = {
-  delay: { value: "time", read: makeDurationParser(fsyncDelayMs.max), about: `For slow: ${delayHelp}` },
-  "data-dir": { value: "dir", about: `The ${runningDataDirHelp}` },
+  delay: {
+    value: "time",
+    kind: "time",
+    read: makeDurationParser(fsyncDelayMs.max),
+    about: `For slow: ${delayHelp}`,
+  },
+  "data-dir": { value: "dir", kind: "file", about: `The ${runningDataDirHelp}` },
 } as const satisfies FlagTable;
 
 export const ensembleCommand = defineCommand({

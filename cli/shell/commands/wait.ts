@@ -28,6 +28,7 @@ const flags = {
   gone: { about: "Wait until the znode does not exist" },
   data: {
     value: "text",
+    kind: "data",
     read: (word: Word) => ({ data: word.data, isTyped: !word.hasValue }),
     about: "Wait until the znode has exactly this data",
   },
@@ -39,6 +40,7 @@ const flags = {
   change: { about: "Wait until the znode is created or deleted, or its data or children change" },
   timeout: {
     value: "time",
+    kind: "time",
     read: parseWaitMs,
     about: "Give up after this time, such as 30s (default: never)",
   },

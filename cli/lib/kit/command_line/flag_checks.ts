@@ -9,28 +9,27 @@ import {
   findThousandsDot,
   findTimeWarning,
 } from "./value_warnings.ts";
+import { getArgumentRow, getValue } from "./flag_rows.ts";
 
 /** Warns when a flag's value replaces an earlier one. The warning has no values, as they may be secret. */
 export function warnOfRepeats(command: CommandUnknownOpts): void {
-  for (const option of command.options.filter(({ required, variadic }) => required && !variadic)) {
+  for (const option of command.options) {
+    const value = getValue(option);
+    const isSetting = value?.kind === "setting";
+    if (value === undefined || (value.repeats && !isSetting)) continue;
     const given = new Map<string, string>();
     command.on(`option:${option.name()}`, (text: string) => {
       // `--set a=1 --set b=2` drops nothing, but `--set a=1 --set a=2` does.
-      const key = /=value]?>$/.test(option.flags) ? ` ${text.split("=")[0].trim()}` : "";
+      const key = isSetting ? ` ${text.split("=")[0].trim()}` : "";
       const earlier = given.get(key) ?? text;
       given.set(key, text);
-      if (earlier === text || (key === "" && accumulatesValues(command, option, text))) return;
+      if (earlier === text) return;
       writeErr(
-        `zoon: warning: ${option.long}${key} is given more than once, and only the last value counts\n`,
+        `zoon: warning: ${option.long}${key} is given more than once, and only the last value counts
+`,
       );
     });
   }
-}
-
-/** @returns True if the flag accumulates repeated values instead of keeping only the last. */
-function accumulatesValues(command: CommandUnknownOpts, option: Option, text: string): boolean {
-  const alone = option.parseArg?.(text, undefined) ?? text;
-  return !Bun.deepEquals(alone, command.getOptionValue(option.attributeName()));
 }
 
 /** Gives a subcommand the flags that precede its name, as in `bench -s HOST check`. */
@@ -52,10 +51,10 @@ export function inheritParentFlags(command: CommandUnknownOpts): void {
 export function refuseDash(command: CommandUnknownOpts): void {
   const isDash = (value: unknown) => [value].flat().includes("-");
   const flag = command.options.find((option) =>
-    /<(file|dir)>/.test(option.flags) && isDash(command.getOptionValue(option.attributeName()))
+    getValue(option)?.kind === "file" && isDash(command.getOptionValue(option.attributeName()))
   );
   const hasArgument = command.registeredArguments.some((argument, at) =>
-    /^(file|dir|servers?$)/.test(argument.name()) && isDash(command.processedArgs[at])
+    getArgumentRow(argument).kind === "file" && isDash(command.processedArgs[at])
   );
   if (flag === undefined && !hasArgument) return;
   throw wrongUsage(
@@ -84,37 +83,21 @@ export function warnOfFlagValues(command: CommandUnknownOpts, words: readonly st
   for (const child of command.commands) warnOfFlagValues(child, words);
 }
 
-/** The name that the help gives a flag's value tells its kind. @param value What the text was read as. */
-function findValueWarnings({ flags, long }: Option, text: string, value: unknown): (string | undefined)[] {
-  if (/<(?:text|breaks)>/.test(flags)) return [];
-  const numbers = /<(?:n|bytes|ms)>/.test(flags) ? text.split(/[, -]+/) : [];
+/** @param value What the text was read as. */
+function findValueWarnings(option: Option, text: string, value: unknown): (string | undefined)[] {
+  const [{ long }, { kind }] = [option, getValue(option)!];
+  if (kind === "data") return [];
+  const numbers = kind === "number" ? text.split(/[, -]+/) : [];
   return [
     findTextWarning(long!, text),
-    ...flags.endsWith("<time>") ? [findTimeWarning(long!, text, value)] : [],
+    ...kind === "time" ? [findTimeWarning(long!, text, value)] : [],
     ...numbers.map((number) => findThousandsDot(long!, number)),
   ];
 }
 
-/** How a command differs from the rules of {@link refuseEmptyValues}. */
-interface ValueRules {
-  /** Flags with addresses, and arguments, that only get a warning if they are empty. */
-  readonly mayBeEmpty?: readonly string[];
-  /** If true, a call with fewer arguments leaves out the first, not the last. */
-  readonly mayOmitFirstArgument?: boolean;
-}
-
-const valueRules = new WeakMap<CommandUnknownOpts, ValueRules>();
-
-/** Declares the rules of a command. @returns That command. */
-export function withValueRules<T extends CommandUnknownOpts>(command: T, rules: ValueRules): T {
-  valueRules.set(command, rules);
-  return command;
-}
-
 function isMissingAddress(command: CommandUnknownOpts, option: Option): boolean {
   const value = command.getOptionValue(option.attributeName());
-  return typeof value === "string" && /^[\s,]*$/.test(value) && /<(?:host|address)/.test(option.flags) &&
-    !valueRules.get(command)?.mayBeEmpty?.includes(option.long!);
+  return typeof value === "string" && /^[\s,]*$/.test(value) && getValue(option)?.kind === "address";
 }
 
 /**
@@ -127,14 +110,14 @@ export function refuseEmptyValues(command: CommandUnknownOpts): void {
   const flag = command.options.find((option) => isMissingAddress(command, option));
   if (flag !== undefined) throw wrongUsage(describeEmptyValue(flag.long!));
   const { args, registeredArguments } = command;
-  const { mayBeEmpty = [], mayOmitFirstArgument } = valueRules.get(command) ?? {};
-  const first = mayOmitFirstArgument ? registeredArguments.length - args.length : 0;
+  const rows = registeredArguments.map(getArgumentRow);
+  const first = rows[0]?.isOmittedFirst ? rows.length - args.length : 0;
   for (const [at, text] of args.entries()) {
-    const name = (registeredArguments[first + at] ?? registeredArguments.at(-1)).name();
-    // The rest is the command line of another program, or text to search for.
-    if (["command", "words", "terms"].includes(name)) return;
-    const warning = findTextWarning(`the argument <${name}>`, text);
-    if (text === "" && !mayBeEmpty.includes(name)) throw wrongUsage(warning!);
+    const index = Math.min(first + at, rows.length - 1);
+    const { kind, mayBeEmpty } = rows[index];
+    if (kind === "data") return;
+    const warning = findTextWarning(`the argument <${registeredArguments[index].name()}>`, text);
+    if (text === "" && !mayBeEmpty) throw wrongUsage(warning!);
     warnOnce(warning);
   }
 }

@@ -56,8 +56,3 @@ export function parseDuration(text: string, bareUnit: "ms" | "s"): number | null
   if (unit === undefined && bareUnit === "ms" && digits.includes(".")) return null;
   return Math.round(Number(digits) * unitMs);
 }
-
-/** Collects the values of a flag that may be given several times. */
-export function collect(value: string, earlier: readonly string[] = []): readonly string[] {
-  return [...earlier, value];
-}

@@ -1,13 +1,12 @@
 /** Flag and help text that `zoon at`, `diff`, `history` and `undelete` share. */
-import { Option } from "@commander-js/extra-typings";
+import { directory, type FlagRow } from "../../kit/command_line/flag_rows.ts";
 
-/** Defines the `--data-dir` flag. Its default is resolved in `target_data.ts`. */
-export function createDataDirOption(use = "") {
-  return new Option(
-    "--data-dir <dir>",
-    `${use}data directory of a server, or its zoo.cfg (default: ./zoon-data, or that of the local ensemble or the installed server)`,
-  );
-}
+/** The row of `--data-dir`. */
+export const dataDirFlag = {
+  value: directory,
+  about:
+    "data directory of a server, or its zoo.cfg (default: ./zoon-data, or that of the local ensemble or the installed server)",
+} satisfies FlagRow;
 
 /** The times that `readTime` accepts. */
 export const timesHelp =

@@ -21,6 +21,7 @@ import {
 import { showSteps } from "./show_plan.ts";
 import { describeLowQueues } from "../sequence_counters.ts";
 import { listZnodes, readZnodeAt } from "../tree_znodes.ts";
+import type { PlanFlags } from "./plan_flags.ts";
 
 /** A subtree to restore. Both paths are without the client's chroot. */
 export interface RestoredPath {
@@ -29,14 +30,6 @@ export interface RestoredPath {
   readonly path: string;
   /** The path to restore to; undefined to use the original path. */
   readonly to: string | undefined;
-}
-
-/** The flags that `zoon restore` and `zoon undelete` share. */
-export interface PlanFlags {
-  readonly dryRun?: true;
-  readonly plan?: string;
-  readonly showData?: true;
-  readonly json?: true;
 }
 
 /**

@@ -3,7 +3,6 @@ import { buildReadWriteMix, parseMix } from "../../../../cli/bench/load/operatio
 import {
   createCountParser,
   createListParser,
-  listFlags,
   parseFaultFlag,
   parseGoalFlag,
   parsePercentFlag,
@@ -15,6 +14,7 @@ import { type BenchFlags, defineFlags } from "../../../../cli/bench/options.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import { planRound, readQuestion } from "../../../../cli/bench/question.ts";
 import { run } from "../_run.ts";
+import { getValue } from "../../../../cli/lib/kit/command_line/flag_rows.ts";
 
 const listRemarks = (words: string) =>
   readQuestion(defineFlags().parse(words.split(" "), { from: "user" }).opts()).remarks;
@@ -271,8 +271,11 @@ describe("zoon bench", () => {
 
   test("names the flags that take a list in its help, and no others", () => {
     const { options } = defineFlags();
+    const lists = options.filter((each) => getValue(each)?.isList && each.long !== "--vary").map(({ long }) =>
+      long
+    );
     const named = options.filter(({ long, helpGroupHeading }) => helpGroupHeading?.includes(long!));
-    expect(named.map(({ long }) => long)).toEqual(listFlags.filter((flag) => flag !== "--vary"));
+    expect(named.map(({ long }) => long)).toEqual(lists);
     for (const option of named) {
       expect(option.parseArg!<unknown>(option.long!.endsWith("-delay") ? "0,1ms" : "1,2", undefined))
         .toHaveLength(2);

@@ -3,7 +3,6 @@ import { expect, spyOn, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { SiteOptions } from "../../../../cli/console/console_site.ts";
-import type { ConsoleFlags } from "../../../../cli/console/flags.ts";
 import * as pageModule from "../../../../cli/console/page.ts";
 import { runConsole } from "../../../../cli/console/run.ts";
 import { openSites } from "../../../../cli/console/sites.ts";
@@ -19,6 +18,7 @@ import { failure } from "../../../kit/failure.ts";
 import { collectPrinted } from "../../../kit/printed.ts";
 import { makeTempDir } from "../../../kit/processes/temporary.ts";
 import { MemoryServer } from "../memory_server.ts";
+import type { ConsoleFlags } from "../../../../cli/console/command.ts";
 
 /** Gives a server a port, and a znode /ops that only ann:right may read. */
 async function listen(server: MemoryServer) {

@@ -4,13 +4,14 @@
  */
 import { afterEach, beforeEach, expect, jest, spyOn, test } from "bun:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { runWatch, type WatchFlags } from "../../../../cli/coordinate/watch/run.ts";
+import { runWatch } from "../../../../cli/coordinate/watch/run.ts";
 import * as sessions from "../../../../cli/lib/connect/client_session.ts";
 import * as commands from "../../../../cli/lib/user_command/child_command.ts";
 import { Perms } from "../../../../src/protocol/acl.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { collectPrinted } from "../../../kit/printed.ts";
 import { type MemoryClientOptions, MemoryServer } from "../memory_server.ts";
+import type { WatchFlags } from "../../../../cli/coordinate/watch/command.ts";
 
 /** A run of the command. */
 interface Run {

@@ -3,13 +3,14 @@ import { expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { setTlsVariables, tlsVariables } from "../../../../cli/lib/connect/tls_flags.ts";
 import { readWorkers } from "../../../../cli/lib/server_start/workers.ts";
-import { type PlanFlags, restorePath } from "../../../../cli/lib/subtrees/plans/restore_path.ts";
+import { restorePath } from "../../../../cli/lib/subtrees/plans/restore_path.ts";
 import type { ServerConfig } from "../../../../src/config/server_config.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { expectFailure } from "../../../kit/failure.ts";
 import { load } from "../../../kit/config/load_config.ts";
 import { collectPrinted } from "../../../kit/printed.ts";
 import { MemoryServer } from "../memory_server.ts";
+import type { PlanFlags } from "../../../../cli/lib/subtrees/plans/plan_flags.ts";
 
 test.each(Object.entries(tlsVariables))("the flag %s reaches the client in %s", (flag, variable) => {
   setTlsVariables({ [flag]: flag === "tls" || "file" });

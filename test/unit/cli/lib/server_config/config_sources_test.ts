@@ -3,17 +3,10 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { collectConfigSources } from "../../../../../cli/lib/server_config/config_sources.ts";
 import { CliError, ExitCode } from "../../../../../cli/lib/kit/errors.ts";
-import { defineServerCommand } from "../../../../../cli/server/command.ts";
-import { configFlags } from "../../../../../cli/lib/server_config/server_flags.ts";
 import { ConfigError, loadServerConfig } from "../../../../../src/config/zoo_cfg.ts";
 import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 
 describe("the flags of zoon server", () => {
-  test("stand for the keys that the command knows", () => {
-    const known = defineServerCommand().options.map((option) => option.attributeName());
-    for (const flag of Object.keys(configFlags)) expect(known).toContain(flag);
-  });
-
   test("override --set, which overrides the file", () => {
     const { overrides } = collectConfigSources(undefined, {
       set: ["tickTime=1", "jute.maxbuffer = 2 "],
