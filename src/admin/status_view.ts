@@ -328,7 +328,7 @@ export interface AdminActions {
   /** Resets the statistics of all connections (`crst`). */
   resetConnectionStats(): void;
   /** Undefined unless the server is a member of an ensemble. */
-  leadership?: LeadershipActions;
+  readonly leadership?: LeadershipActions;
 }
 
 /** Starts a leadership hand-over. Each method returns null on success, or else why it cannot start one. */

@@ -37,6 +37,7 @@ export class EnsembleServer implements RunningServer {
   constructor(config: ServerConfig, ensemble: EnsembleConfig, world: ServerEnvironment, dirs: DataDirs) {
     const { isMirror } = ensemble;
     const onFatal = (error: Error) => this.#onFatal(error);
+    const member = () => this.#replica as Member;
     const core: ServerCore = this.#core = new ServerCore({
       config,
       world,
@@ -47,6 +48,12 @@ export class EnsembleServer implements RunningServer {
         onRefused: (zxid, error) => this.#replica.onRefused(zxid, error),
         onStepEnd: () => this.#replica.onLogProgress(),
         onFatal,
+      },
+      member: isMirror ? undefined : {
+        announceWork: (ms) => member().announceWork(ms),
+        onClientRefused: (seenZxid) => member().onClientRefused(seenZxid),
+        yieldLeadership: () => member().yieldLeadership(),
+        askForLeadership: () => member().askForLeadership(),
       },
       ensembleStatus: () => ({ ...this.#replica.status, failedLookups: this.#names?.failed }),
       onTurnEnd: () => this.#replica.onTurnEnd(),

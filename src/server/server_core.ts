@@ -1,7 +1,7 @@
 import { type MemoryBudget, memoryBudget } from "../base/memory_budget.ts";
 import { ServerMetrics } from "../metrics/server_metrics.ts";
 import { FourLetterSettings, parseFourLetterWhitelist } from "../admin/four_letter_words.ts";
-import type { EnsembleStatus } from "../admin/status_view.ts";
+import type { EnsembleStatus, LeadershipActions } from "../admin/status_view.ts";
 import { formatTlsLines } from "../admin/words/tls_lines.ts";
 import { LimitedLog } from "../base/limited_log.ts";
 import type { Logger } from "../base/log.ts";
@@ -31,6 +31,8 @@ import type { ServerEnvironment, ServingEnvironment } from "./environment.ts";
 import { RequestNumbers } from "../replication/request_numbers.ts";
 import { assert } from "../base/assert.ts";
 import { type DiskWork, runNow } from "../storage/disk_work.ts";
+import { workMsOf } from "../consensus/heartbeat.ts";
+import type { BeforeRemoval } from "../tree/ephemerals.ts";
 
 /** The options that differ between a standalone server, an ensemble member and a worker. */
 export interface ServerCoreOptions {
@@ -49,10 +51,20 @@ export interface ServerCoreOptions {
   readonly databaseUser?: DatabaseEffects;
   /** Absent for a standalone server. */
   ensembleStatus?(): EnsembleStatus;
+  /** Absent for a standalone server, a mirror and a worker. */
+  readonly member?: MemberCalls;
   /** Called when all input of this event-loop turn has been handled. */
   onTurnEnd?(): void;
   /** Called on an error that the process cannot survive. */
   onFatal(error: Error): void;
+}
+
+/** What the parts of a server tell a member of an ensemble, and ask of it. */
+export interface MemberCalls extends LeadershipActions {
+  /** Work begins that may keep this server from sending heartbeats for this long. */
+  announceWork(ms: number): void;
+  /** A client was refused, because the server has no role. */
+  onClientRefused(seenZxid: Zxid): void;
 }
 
 const digestCheckMs = 1000;
@@ -86,7 +98,7 @@ export class ServerCore {
 
   constructor(options: ServerCoreOptions) {
     this.#options = options;
-    const { config, world, dirs } = options;
+    const { config, world, dirs, member } = options;
     const { clock, disk, logger, random, trace } = world;
     this.config = config;
     this.world = world;
@@ -97,7 +109,7 @@ export class ServerCore {
       extendedTypes: config.tree.extendedTypes,
       emulate353Ttl: config.tree.emulate353Ttl,
     };
-    this.tree = this.makeTree(this.metrics);
+    this.tree = this.makeTree(this.metrics, (count) => member?.announceWork(count * workMsOf.ephemeral));
     world.onTree?.(this.tree);
     const usualBudget = memoryBudget(world.memoryBytes, config);
     const budget = this.budget = world.changeBudget?.(usualBudget) ?? usualBudget;
@@ -112,7 +124,7 @@ export class ServerCore {
       clock,
       logger,
       tree: this.tree,
-      watches: new WatchManager(this.metrics),
+      watches: new WatchManager(this.metrics, (count) => member?.announceWork(count * workMsOf.watchEvent)),
       sessionIds: new SessionIds(options.serverId, clock.wallMs(), sessionIdShare),
       access: this.access,
       metrics: this.metrics,
@@ -122,6 +134,7 @@ export class ServerCore {
         this.database.log.onTurnEnd();
         options.onTurnEnd?.();
       },
+      onClientRefused: (seenZxid) => member?.onClientRefused(seenZxid),
       onRole: world.onRole,
       onFatal: options.onFatal,
     });
@@ -158,7 +171,11 @@ export class ServerCore {
       for (const connection of hub.connections.all()) connection.stats.reset();
     };
     const words = parseFourLetterWhitelist(config.fourLetterWhitelist, config.readOnlyMode);
-    hub.words.settings = new FourLetterSettings(words, { resetConnectionStats }, formatTlsLines(config));
+    hub.words.settings = new FourLetterSettings(
+      words,
+      { resetConnectionStats, leadership: member },
+      formatTlsLines(config),
+    );
     const workers = world.workers?.connect({
       hub,
       tree,
@@ -182,7 +199,7 @@ export class ServerCore {
    * @param metrics Only for the tree that serves clients: two trees cannot share them.
    * @returns An empty tree with the server's settings.
    */
-  makeTree(metrics?: ServerMetrics): DataTree {
+  makeTree(metrics?: ServerMetrics, beforeRemoval?: BeforeRemoval): DataTree {
     const { config, world } = this;
     return new DataTree({
       store: world.makeStore(this.#ownerRules),
@@ -190,6 +207,7 @@ export class ServerCore {
       logger: world.logger,
       traffic: metrics?.traffic,
       ttlCounts: metrics?.ttlZnodes,
+      beforeRemoval,
       halt: world.halt,
     });
   }

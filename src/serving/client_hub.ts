@@ -96,10 +96,6 @@ export class ClientHub implements DatabaseEffects {
   workers: HubWorkers | undefined = undefined;
   /** Copies of pending writes. Null on a standalone server without `audit.enable`, which never needs them. */
   writeBodies: WriteBodies | null = null;
-  /**
-   * Called when a client is refused because the server has no role. Gets the newest zxid that it has seen.
-   */
-  onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
   readonly #options: ClientHubOptions;
   readonly #watchSweep: Alarm;
   readonly #lostClients: LostClients;
@@ -289,7 +285,7 @@ export class ClientHub implements DatabaseEffects {
     const role = this.#role;
     if (role === null) {
       this.metrics.connectionsClosedNotServing.add(1);
-      this.onClientRefused?.(request.lastZxidSeen);
+      this.#options.onClientRefused?.(request.lastZxidSeen);
     }
     // A read-only server may have old data: only clients that accept that are served
     // (ZooKeeperServer.processConnectRequest).

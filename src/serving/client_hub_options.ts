@@ -9,6 +9,7 @@ import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { SessionIds } from "../session/session_ids.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import type { WatchManager } from "../watch/watch_manager.ts";
+import type { Zxid } from "../protocol/zxid.ts";
 
 /** The dependencies of a `ClientHub` and its helpers. */
 export interface ClientHubOptions {
@@ -30,4 +31,6 @@ export interface ClientHubOptions {
   readonly onRole?: (mode: ServerMode | null) => void;
   /** The process must stop: its state can no longer be trusted. */
   onFatal(error: Error): void;
+  /** A client is refused, because the server has no role. Gets the newest zxid that the client has seen. */
+  onClientRefused?(seenZxid: Zxid): void;
 }

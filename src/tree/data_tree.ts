@@ -12,7 +12,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import { AclCache, openAclKey } from "./acl_cache.ts";
 import { DerivedState, type TreeWalker } from "./derived_state.ts";
 import { DigestAudit } from "./digest_audit.ts";
-import type { EphemeralIndex } from "./ephemerals.ts";
+import type { BeforeRemoval, EphemeralIndex } from "./ephemerals.ts";
 import type { Namespaces } from "./namespaces.ts";
 import type { Quotas } from "./quotas.ts";
 import type { ReapCandidate } from "./reapable.ts";
@@ -54,12 +54,21 @@ export class DataTree {
    * @param options.halt Called if a znode has changed in memory without a txn. Default: throws the error.
    */
   constructor(
-    { store, digestEnabled, logger, traffic = new TreeTraffic(), ttlCounts, halt = throwError }: {
+    {
+      store,
+      digestEnabled,
+      logger,
+      traffic = new TreeTraffic(),
+      ttlCounts,
+      beforeRemoval,
+      halt = throwError,
+    }: {
       readonly store: ZnodeStore;
       readonly digestEnabled: boolean;
       readonly logger: Logger;
       readonly traffic?: TreeTraffic;
       readonly ttlCounts?: TtlCounts;
+      readonly beforeRemoval?: BeforeRemoval;
       readonly halt?: (error: Error) => never;
     },
   ) {
@@ -67,7 +76,7 @@ export class DataTree {
     this.store = store;
     this.digestEnabled = digestEnabled;
     this.traffic = traffic;
-    this.#derived = new DerivedState(store, digestEnabled, logger, traffic, halt, ttlCounts);
+    this.#derived = new DerivedState(store, digestEnabled, logger, traffic, halt, ttlCounts, beforeRemoval);
     this.namespaces = this.#derived.namespaces;
     this.ephemerals = this.#derived.ephemerals;
     this.quotas = this.#derived.quotas;

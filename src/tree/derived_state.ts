@@ -3,7 +3,7 @@ import { classifyOwner } from "../protocol/create_mode.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { TreeTraffic } from "../metrics/namespace_traffic.ts";
 import type { TtlCounts } from "../metrics/server_metrics.ts";
-import { EphemeralIndex } from "./ephemerals.ts";
+import { type BeforeRemoval, EphemeralIndex } from "./ephemerals.ts";
 import { Namespaces } from "./namespaces.ts";
 import { isQuotaPath, Quotas } from "./quotas.ts";
 import { ReapableIndex } from "./reapable.ts";
@@ -48,13 +48,14 @@ export class DerivedState {
     traffic: TreeTraffic,
     halt: (error: Error) => never,
     ttlCounts?: TtlCounts,
+    beforeRemoval?: BeforeRemoval,
   ) {
     this.#ttlCounts = ttlCounts;
     this.#store = store;
     this.#digestEnabled = digestEnabled;
     this.digest = new TreeDigest(store, halt);
     this.quotas = new Quotas(store, logger, (ref) => this.beforeDataChange(ref));
-    this.ephemerals = new EphemeralIndex(store);
+    this.ephemerals = new EphemeralIndex(store, beforeRemoval);
     this.reapable = new ReapableIndex(store);
     this.namespaces = new Namespaces(store, traffic);
     this.highCounters = new HighCounters(store);

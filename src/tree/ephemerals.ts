@@ -4,16 +4,19 @@ import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
 const none: ReadonlySet<ZnodeRef> = new Set();
 
+/** Called with the number of a session's ephemerals before they are all deleted, which may take long. */
+export type BeforeRemoval = (count: number) => void;
+
 /** The ephemeral znodes of each session. */
 export class EphemeralIndex {
-  /** Called with the number of a session's ephemerals before they are all deleted, which may take long. */
-  beforeRemoval: ((count: number) => void) | undefined = undefined;
+  readonly #beforeRemoval: BeforeRemoval | undefined;
   readonly #store: ZnodeStore;
   readonly #bySession = new Map<SessionId, Set<ZnodeRef>>();
   #count = 0;
   #bytes = 0;
 
-  constructor(store: ZnodeStore) {
+  constructor(store: ZnodeStore, beforeRemoval?: BeforeRemoval) {
+    this.#beforeRemoval = beforeRemoval;
     this.#store = store;
   }
 
@@ -37,9 +40,9 @@ export class EphemeralIndex {
     for (const ref of this.refsOf(session)) yield this.#store.pathOf(ref);
   }
 
-  /** Calls {@link beforeRemoval}. Call it before a session's `closeSession` txn is prepared or applied. */
+  /** Call it before a session's `closeSession` txn is prepared or applied. */
   announceRemoval(session: SessionId): void {
-    this.beforeRemoval?.(this.refsOf(session).size);
+    this.#beforeRemoval?.(this.refsOf(session).size);
   }
 
   /** @returns Sessions that own ephemeral znodes. */

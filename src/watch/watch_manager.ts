@@ -49,7 +49,7 @@ type Watchers = WatcherPaths | Set<WatcherPaths>;
  * disconnect at once.
  */
 const pathsAtOnceMax = 8;
-/** Number of events between two calls of {@link WatchManager.onManyEvents}. */
+/** Number of events between two calls of `onManyEvents`. */
 const manyEvents = 4096;
 
 /**
@@ -67,7 +67,7 @@ export class WatchManager {
   /** Approximate memory of the watches of all connected watchers. */
   bytes = 0;
   /** Called after every {@link manyEvents} events, even within a txn: one txn may fire a million watches. */
-  onManyEvents: ((count: number) => void) | undefined = undefined;
+  readonly #onManyEvents: ((count: number) => void) | undefined;
   readonly #metrics: ServerMetrics;
   readonly #data = new PathMap<Watchers>();
   readonly #child = new PathMap<Watchers>();
@@ -89,7 +89,8 @@ export class WatchManager {
   #change = 1;
   #eventsBefore = 0;
 
-  constructor(metrics: ServerMetrics) {
+  constructor(metrics: ServerMetrics, onManyEvents?: (count: number) => void) {
+    this.#onManyEvents = onManyEvents;
     this.#metrics = metrics;
   }
 
@@ -358,7 +359,7 @@ export class WatchManager {
 
   #notify(paths: WatcherPaths, type: EventType, path: string, aclKey: number, zxid: Zxid): void {
     if (paths.lastChange === this.#change || paths.isRemoved) return;
-    if (++this.eventCount % manyEvents === 0) this.onManyEvents?.(manyEvents);
+    if (++this.eventCount % manyEvents === 0) this.#onManyEvents?.(manyEvents);
     paths.lastChange = this.#change;
     paths.watcher.onWatch(type, path, aclKey, zxid, paths.lastUsedUp === this.#change);
   }

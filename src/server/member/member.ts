@@ -1,10 +1,10 @@
 import { describeElection } from "../../admin/election_text.ts";
 import { assert } from "../../base/assert.ts";
-import type { EnsembleStatus, LeadershipActions } from "../../admin/status_view.ts";
+import type { EnsembleStatus } from "../../admin/status_view.ts";
 import { DiskError } from "../../base/disk.ts";
 import type { LogFields } from "../../base/log.ts";
 import { timeouts } from "../../base/timeouts.ts";
-import { Heartbeat, workMsOf } from "../../consensus/heartbeat.ts";
+import { Heartbeat } from "../../consensus/heartbeat.ts";
 import type { IneligibleReason } from "../../consensus/election_input.ts";
 import type { LeaveCause } from "../../consensus/learner_protocol.ts";
 import type { Vote } from "../../consensus/vote.ts";
@@ -33,12 +33,13 @@ import { MemberPorts } from "./member_ports.ts";
 import { findOpenAddress, formatQuorumAddresses, listQuorumAddresses } from "./port_probes.ts";
 import { Replica, type ReplicaOptions, type ScheduledEnd } from "./replica.ts";
 import { Waiting } from "./waiting.ts";
+import type { MemberCalls } from "../server_core.ts";
 
 /**
  * Connects a member's state machine ({@link Lifecycle}) with the election, the peers, the disk and the
  * clients. It turns their calls into events, and carries out the effects.
  */
-export class Member extends Replica implements MemberElectionHost, LeaderPeerHost, LeadershipActions {
+export class Member extends Replica implements MemberElectionHost, LeaderPeerHost, MemberCalls {
   readonly ports: MemberPorts;
   readonly periodicTasks = [{
     everyMs: timeouts.health.checkMs,
@@ -72,8 +73,6 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const { clock, logger, random, trace } = core.world;
     this.#heartbeat = new Heartbeat(silentLeaderMs, clock.monotonicMs());
     core.pauses.onPause(({ busyMs }) => this.#heartbeat.onBusy(busyMs, clock.monotonicMs()));
-    core.tree.ephemerals.beforeRemoval = (count) => this.announceWork(count * workMsOf.ephemeral);
-    core.hub.watches.onManyEvents = (count) => this.announceWork(count * workMsOf.watchEvent);
     this.#followerPorts = new FollowerPorts({
       clock,
       network: core.world.network,
@@ -91,8 +90,6 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       () => this.peer?.phaseName === "discovery" ? members.find(this.leaderId) : undefined,
       () => this.learner?.isReceiving === true,
     );
-    core.hub.onClientRefused = (seenZxid) => this.#election.onClient(seenZxid);
-    core.hub.words.settings.actions.leadership = this;
     const world = { network: network.withoutLogins, clock, log: logger, logins: network.logins };
     this.#election = new MemberElection(self, { ...ensemble, tickMs }, members, world, core.database, this);
     this.#lifecycle = new Lifecycle(
@@ -270,6 +267,10 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.readOnly.onLooking();
     this.#waiting.onLooking();
     this.#election.look(ineligible);
+  }
+
+  onClientRefused(seenZxid: Zxid): void {
+    this.#election.onClient(seenZxid);
   }
 
   onElectionStep(): void {

@@ -101,6 +101,8 @@ export class BenchClient extends FrameClient implements Socket {
  * the log is durable.
  */
 export class HubBench {
+  /** The newest zxid that each refused client had seen. */
+  readonly refusedZxids: number[] = [];
   readonly clock = new ManualClock();
   readonly tree = makeTree();
   readonly hub: ClientHub;
@@ -150,6 +152,7 @@ export class HubBench {
     });
     const { metrics, watches } = this;
     this.hub = new ClientHub({
+      onClientRefused: (zxid) => this.refusedZxids.push(zxid),
       budget: memoryBudget(config.memoryBytesMax, config),
       config,
       clock: this.clock,

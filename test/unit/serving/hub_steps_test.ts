@@ -25,13 +25,11 @@ function leadSilentFollowers() {
 
 test("only a server without a role reports a client that it refuses, with the zxid that it has seen", () => {
   const bench = new HubBench();
-  const seen: number[] = [];
-  bench.hub.onClientRefused = (zxid) => seen.push(zxid);
   bench.session();
   bench.hub.becomeIdle();
   bench.fireTimers();
   bench.open().connect({ lastZxidSeen: 7 });
-  expect(seen).toEqual([7]);
+  expect(bench.refusedZxids).toEqual([7]);
 });
 
 test("a request that is taken after a wait counts as heard, so its client has time to read the reply", () => {
