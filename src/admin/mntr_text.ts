@@ -10,7 +10,7 @@ export function markMntrValue(value: string): string {
   return /^_*(?![\w.-])/.test(value) ? `_${value}` : value;
 }
 
-/** Undoes {@link markMntrValue}. It leaves the unmarked values of earlier releases as they are. */
+/** Undoes {@link markMntrValue}. It leaves unmarked values, such as Apache's, as they are. */
 export function unmarkMntrValue(value: string): string {
   return /^_+(?![\w.-])/.test(value) ? value.slice(1) : value;
 }

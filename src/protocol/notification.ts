@@ -16,7 +16,7 @@
  *
  *    int64   sender  what a server without usable data knows of it, see {@link SenderData};
  *                    -3 from all others
- *    int32   count   of unused entries that follow, of 8 bytes each. It is sent as 0; Zoon 0.10.5 sends some
+ *    int32   unused  always 0
  *    ...     the sender's data, see data_summary.ts
  *
  * Old servers send less. Both forms count as version 0 (FastLeaderElection.Messenger):
@@ -118,14 +118,6 @@ export function encodeNotification(notification: Notification): Uint8Array {
   return writer.view().slice();
 }
 
-/** Skips the unused entries, and reads the summary behind them. */
-function readSummaryAfterEntries(): DataSummary | undefined {
-  const count = reader.remaining < 4 ? -1 : reader.int();
-  if (count < 0 || count * 8 > reader.remaining) return undefined;
-  reader.skip(count * 8);
-  return readDataSummary(reader);
-}
-
 function encodeSenderData({ acknowledgedMax, isNew }: SenderData): number {
   return isNew ? newServer : acknowledgedMax ?? unknownData;
 }
@@ -163,7 +155,7 @@ export function decodeNotification(bytes: Uint8Array, start = 0, end = bytes.len
   const configText = utf8Text.decode(bytes.subarray(reader.position, reader.position + configLength));
   reader.reset(bytes, reader.position + configLength, end);
   const sender = reader.remaining < 8 ? undefined : decodeSenderData(reader.longNumber());
-  const data = readSummaryAfterEntries();
+  const data = reader.remaining >= 4 && reader.int() === 0 ? readDataSummary(reader) : undefined;
   return { ...old, peerEpoch, version, configText, ...(sender && { sender }), ...(data && { data }) };
 }
 

@@ -32,7 +32,7 @@ export const LeaderFeature = {
    * hold client connections through a leader change.
    */
   handOver: 2,
-  /** The leader understands RENEW and SICK. Without this bit, a learner of 0.10.5 renews leases unasked. */
+  /** The leader understands RENEW and SICK. */
   leases: 4,
   /** Only from a main process to its workers: the server's leader runs Apache 3.4. */
   followsApache34: 8,

@@ -1,4 +1,4 @@
-/** Votes and LEADERINFO as Zoon 0.10.5 writes and reads them: an ensemble rolls from it and back. */
+/** Votes and LEADERINFO as Zoon 0.11.0 writes and reads them: an ensemble rolls from it and back. */
 import { expect, test } from "bun:test";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { DataSummary } from "../../../src/protocol/data_summary.ts";
@@ -59,28 +59,18 @@ const senders = [
   ["no usable data", "0000000200000008", { sender: { acknowledgedMax: zxidOf("2.8"), isNew: false } }],
 ] as const;
 
-test.each(senders)("the vote of 0.10.5 with %s is read, past its two entries", (_what, senderHex, sender) => {
-  const entriesHex = "00000002 00000001 00000061 00000002 cbf43926";
-  expect(decodeNotification(parseHex(voteHex, senderHex, entriesHex, summaryHex))).toEqual({
-    ...vote,
-    ...sender,
-  });
+test.each(senders)("a vote with %s is written and read as by 0.11.0", (_what, senderHex, sender) => {
+  const bytes = parseHex(voteHex, senderHex, "00000000", summaryHex);
+  expect(encodeNotification({ ...vote, ...sender }).toHex()).toBe(bytes.toHex());
+  expect(decodeNotification(bytes)).toEqual({ ...vote, ...sender });
 });
 
-test.each(senders)(
-  "our vote with %s has the count that 0.10.5 reads before the summary",
-  (_what, senderHex, sender) => {
-    expect(encodeNotification({ ...vote, ...sender }).toHex())
-      .toBe(parseHex(voteHex, senderHex, "00000000", summaryHex).toHex());
-  },
-);
-
-test.each(["ffffffff", "7fffffff"])("a vote with the impossible count %s has no summary", (countHex) => {
-  expect(decodeNotification(parseHex(voteHex, "fffffffffffffffd", countHex, summaryHex)))
+test.each(["ffffffff", "7fffffff"])("a vote with %s in the unused field has no summary", (unusedHex) => {
+  expect(decodeNotification(parseHex(voteHex, "fffffffffffffffd", unusedHex, summaryHex)))
     .toEqual({ ...vote, data: undefined });
 });
 
-test("LEADERINFO is written and read as by 0.10.5", () => {
+test("LEADERINFO is written and read as by 0.11.0", () => {
   const info = { fieldBytesMax: 0x100400, features: 7, data };
   const bytes = parseHex("00010000 00100400 00000007", summaryHex);
   expect(encodeLeaderInfo(info).toHex()).toBe(bytes.toHex());
