@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** `npm run bench:growth`: how rates, latencies, CPU time and memory change while one thing grows. */
 import { readListValue } from "../cli/bench/report/names.ts";
-import type { ReportedResult } from "../cli/bench/report/report.ts";
+import type { JsonReport } from "../cli/bench/report/formats.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { fillTree, resultsOf, type Target } from "./load.ts";
 import { numberText, tableText } from "./markdown.ts";
@@ -111,7 +111,7 @@ async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
     ? `${sweep.flags.replace(/( \w+,\w+)\S*/, "$1")} --warmup 200ms --duration 500ms`
     : `--warmup 1s --duration 1500ms ${sweep.flags}`;
   const cells = (
-    { all, generator, cpu }: ReportedResult,
+    { all, generator, cpu }: JsonReport["results"][number],
   ) => [
     `${numberText(all.opsPerSecond)}${generator.saturated ? "\\*" : ""}`,
     all.p99Ms,
@@ -123,7 +123,7 @@ async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
     await setup.prepare?.(target);
     // By then the server has returned the memory that filling used.
     if (setup.prepare !== undefined) await Bun.sleep(rig.quick ? 1000 : 4000);
-    const byMix: ReportedResult[][] = figures[`${name} ${setup.at ?? ""}`.trim()] = [];
+    const byMix: JsonReport["results"][number][][] = figures[`${name} ${setup.at ?? ""}`.trim()] = [];
     for (const mix of mixes) {
       byMix.push(await resultsOf(rig.binary, target, `--mix ${mix} --rounds 1 ${flags} ${setup.load ?? ""}`));
     }

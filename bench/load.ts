@@ -1,5 +1,5 @@
 /** Runs `zoon bench`, which has the loads, rounds, series and faults, and measures the servers' CPU time. */
-import type { Report } from "../cli/bench/report/report.ts";
+import type { JsonReport } from "../cli/bench/report/formats.ts";
 import type { Result } from "../cli/bench/result.ts";
 import { orderForRound } from "../cli/bench/statistics.ts";
 import { connect } from "../mod.ts";
@@ -43,7 +43,7 @@ export function startBench(binary: string, target: Target, flags: string | reado
   const report = async () => {
     const line = await child.line(/^\{"event":"report"/);
     await child.process.exited;
-    return JSON.parse(line) as Report;
+    return JSON.parse(line) as JsonReport;
   };
   return { ...child, report };
 }

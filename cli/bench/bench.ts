@@ -1,4 +1,3 @@
-import { nothingListensThere } from "../lib/connect/connection_problem.ts";
 import { CliError, failure } from "../lib/kit/errors.ts";
 import { writeAll, writeErr } from "../lib/kit/output.ts";
 import { getProgramName } from "../lib/kit/self.ts";
@@ -22,7 +21,7 @@ export interface Measurement {
 }
 
 /** An ensemble as described in a report. */
-export type Cluster = Bench["cluster"];
+export type MeasuredEnsemble = Bench["ensemble"];
 
 export interface RoundSettings {
   /** Label of the round in the progress line. */
@@ -65,7 +64,7 @@ export class Bench {
     return this.#interruption.signal.aborted;
   }
 
-  get cluster() {
+  get ensemble() {
     const { hosts, tls, temporary } = this.target;
     return {
       hosts,
@@ -146,7 +145,7 @@ export class Bench {
       if (!(error instanceof CliError)) throw error;
       const advice = `\n"${getProgramName()} bench --servers 3" measures a temporary ensemble`;
       if (!this.stopped) {
-        throw error.message.includes(nothingListensThere) ? failure(error.message + advice) : error;
+        throw error.kind === "nothing listens" ? failure(error.message + advice) : error;
       }
     }
     return tree;

@@ -45,11 +45,10 @@ const withoutReply = new Set([
 /** Upper bounds of the histogram buckets, in µs: four per doubling. The last bucket is unbounded. */
 const edges = Array.from({ length: 101 }, (_, step) => Math.round(16 * 2 ** (step / 4)));
 
-/** Parts of remarks that a report looks for, also in the results that earlier releases have saved. */
-export const notComplete = "The run is not complete";
-export const lostConnectionsEnd = " lost.";
-export const machineSaturated = "This machine was saturated";
-export const lowWaitsEnd = "so the waits are too low.";
+/** The remarks that a report treats differently from the others. */
+export const remarkKinds = ["incomplete", "lost connections", "saturated", "low waits", "other"] as const;
+
+type Remark = readonly [text: string, kind?: typeof remarkKinds[number]];
 
 export type Result = ReturnType<typeof buildResult> & OutageFigures;
 
@@ -102,15 +101,23 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
     all.done > 0 && figures.servers[at].count === 0 && (problem || at < outcome.load.connections)
   );
   const remarks = [
-    ...figures.problem === null ? [] : [`${notComplete}: ${figures.problem}.`],
     ...listServiceRemarks(outcome, all),
     ...listLockRemarks(outcome, all),
-    ...idle.map(({ server, problem }) =>
-      problem ? `${server} received no load: ${problem}.` : `No request succeeded at ${server}.`
-    ),
+    ...idle.map((
+      { server, problem },
+    ): Remark => [
+      problem ? `${server} received no load: ${problem}.` : `No request succeeded at ${server}.`,
+    ]),
     ...listDisturbanceRemarks(outcome, figures.cpu),
   ];
-  return { ...figures, remarks };
+  if (figures.problem !== null) {
+    remarks.unshift([`The run is not complete: ${figures.problem}.`, "incomplete"]);
+  }
+  return {
+    ...figures,
+    remarks: remarks.map(([text]) => text),
+    remarkKinds: remarks.map(([, kind = "other"]) => kind),
+  };
 }
 
 /** CPU use by consumer; 1 is one core. `others` includes servers on this machine if `servers` is null. */
@@ -163,22 +170,22 @@ function findProblem(outcome: Outcome, all: Tally): string | null {
   return unanswered === undefined ? null : `${formatCount(unanswered, "request")} got no reply`;
 }
 
-function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
-  const remarks: string[] = [];
+function listServiceRemarks(outcome: Outcome, all: Tally): Remark[] {
+  const remarks: Remark[] = [];
   const { rate, inFlight, preset } = outcome.load;
   const { fromMs, ms } = outcome.measureLongestSilence();
   // Do not report an outage if a stall of the load generator itself explains it.
   if (ms >= computeOutageThresholdMs(outcome.load) && outcome.findMax(({ stallMs }) => stallMs) < 0.9 * ms) {
     const from = formatSeconds(Math.max(0, fromMs - outcome.ends[0].beganMs));
-    remarks.push(`No request succeeded for ${formatSeconds(ms)}, from ${from} on.`);
+    remarks.push([`No request succeeded for ${formatSeconds(ms)}, from ${from} on.`]);
   }
   const refusals = Object.keys(all.errors).filter((name) => !withoutReply.has(name));
   if (refusals.length > 0) {
     const count = sumOf(refusals.map((name) => all.errors[name]));
-    remarks.push(
+    remarks.push([
       `The servers refused ${formatCount(count, "request")} (${refusals.join(", ")}). ` +
-        "Rates and latencies leave those out.",
-    );
+      "Rates and latencies leave those out.",
+    ]);
   }
   const reached = outcome.computeRate(all);
   if (rate !== null && outcome.measuredMs > 0 && reached < keptShare * rate) {
@@ -186,15 +193,18 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
     const hint = all.errors.NOTSENT === undefined || ms >= remarkableMs
       ? ""
       : ` Each connection was limited to ${formatInteger(inFlight)} in flight${advice}.`;
-    remarks.push(
+    remarks.push([
       `The load asked for ${formatInteger(rate)}/s, and ${formatInteger(reached)}/s succeeded.${hint}`,
-    );
+    ]);
   }
   const [lost, expired] = [outcome.sum((end) => end.lostConnections), outcome.sum((end) => end.lostSessions)];
   if (lost > 0) {
-    remarks.push(`${formatCount(lost, "connection")} ${lost === 1 ? "was" : "were"}${lostConnectionsEnd}`);
+    remarks.push([
+      `${formatCount(lost, "connection")} ${lost === 1 ? "was" : "were"} lost.`,
+      "lost connections",
+    ]);
   }
-  if (expired > 0) remarks.push(`${formatCount(expired, "session")} expired.`);
+  if (expired > 0) remarks.push([`${formatCount(expired, "session")} expired.`]);
   return remarks;
 }
 
@@ -203,36 +213,40 @@ function listServiceRemarks(outcome: Outcome, all: Tally): string[] {
  * percentiles lack the longest waits if the run ends before that. The median is too low if most waits are
  * from that time.
  */
-function listLockRemarks({ ends, load: { connections } }: Outcome, { done }: Tally): string[] {
+function listLockRemarks({ ends, load: { connections } }: Outcome, { done }: Tally): Remark[] {
   const lock = ends[0]?.lock;
   if (lock === undefined || done === 0 || connections === 1) return [];
   if (lock.holders < connections) {
     const [holders, all] = [lock.holders, connections].map(formatInteger);
-    return [`Only ${holders} of ${all} connections got the lock, ${lowWaitsEnd}`];
+    return [[`Only ${holders} of ${all} connections got the lock, so the waits are too low.`, "low waits"]];
   }
   return lock.firstWaits > done / 2
-    ? [`Most waits were measured before each connection had got the lock once, ${lowWaitsEnd}`]
+    ? [[
+      `Most waits were measured before each connection had got the lock once, so the waits are too low.`,
+      "low waits",
+    ]]
     : [];
 }
 
 /** @returns Warnings about anything that disturbed the measurement, such as a stalled load generator. */
-function listDisturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof computeCpuUse>): string[] {
-  const remarks: string[] = [];
+function listDisturbanceRemarks(outcome: Outcome, cpu: ReturnType<typeof computeCpuUse>): Remark[] {
+  const remarks: Remark[] = [];
   const stallMs = outcome.findMax((end) => end.stallMs);
   if (stallMs >= remarkableMs) {
-    remarks.push(
+    remarks.push([
       `The load generator itself stalled for ${formatSeconds(stallMs)}. The latencies include that.`,
-    );
+    ]);
   }
   if (cpu?.quota?.throttled && !cpu.quota.wasLimit) {
-    remarks.push(`The CPU quota ${describeThrottling(cpu.quota.throttled)}. The latencies include that.`);
+    remarks.push([`The CPU quota ${describeThrottling(cpu.quota.throttled)}. The latencies include that.`]);
   }
   if (cpu?.othersWereLimit) {
     const cores = nameUsableCores(cpu) ?? `its ${cpu.cores} cores`;
-    remarks.push(
-      `${machineSaturated}, and other work took ${cpu.others.toFixed(1)} of ${cores}: ` +
-        "that limited the result. Measure again when the machine is idle.",
-    );
+    remarks.push([
+      `This machine was saturated, and other work took ${cpu.others.toFixed(1)} of ${cores}: ` +
+      "that limited the result. Measure again when the machine is idle.",
+      "saturated",
+    ]);
   }
   return remarks;
 }

@@ -25,7 +25,7 @@ import { Interruption } from "./interruption.ts";
 import type { EnsemblePlan, LoadPlan } from "./load/plan.ts";
 import { checkTimers } from "./network_delay.ts";
 import { planRound, type Question, readQuestion, type Variant } from "./question.ts";
-import { formatCsv } from "./report/formats.ts";
+import { formatCsv, toJsonReport } from "./report/formats.ts";
 import { LiveLine } from "./report/live_line.ts";
 import { nameListValues } from "./report/names.ts";
 import { formatInteger, formatMilliseconds } from "./report/numbers.ts";
@@ -70,7 +70,8 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
     if (hasRounds || (errors.length === 0 && entries.length === question.variants.length)) {
       const { report, sides } = buildReport(entries, question, { stopped });
       const presentation = present(sides, question, report);
-      const formats = preset?.buildFormats(report, presentation) ?? { json: report, csv: formatCsv(report) };
+      const formats = preset?.buildFormats(report, presentation) ??
+        { json: toJsonReport(report), csv: formatCsv(report) };
       writeReport(flags, presentation, formats);
       decision = presentation.decision;
     }

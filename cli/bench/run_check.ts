@@ -5,6 +5,7 @@ import { readQuestion } from "./question.ts";
 import { appendTls } from "./report/names.ts";
 import { describeLength } from "./report/presentation.ts";
 import { runBench } from "./run.ts";
+import { toJsonReport } from "./report/formats.ts";
 
 // The load and the limits for passing are the same at every rate.
 /** Servers accept 60 connections from one address by default (`maxClientCnxns`). */
@@ -30,11 +31,14 @@ export function runCheck(
   return runBench(flags, {
     question: { ...question, variants, goal: { conditions, rateMin } },
     buildFormats(report, presentation) {
-      const [{ hosts }] = report.clusters;
+      const [{ hosts }] = report.ensembles;
       const length = describeLength(report);
       const servers = appendTls(hosts, report);
       const head = `${servers}: get=10,set=1; ${rate}/s over ${connections} connections; ${length}`;
-      return { json: report, text: { ...presentation, head: [head], tables: [], plot: undefined } };
+      return {
+        json: toJsonReport(report),
+        text: { ...presentation, head: [head], tables: [], plot: undefined },
+      };
     },
   });
 }

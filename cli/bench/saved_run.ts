@@ -9,6 +9,7 @@ import { mustRunAlone } from "./load/operations.ts";
 import { maskSetting } from "./load/plan.ts";
 import { countErrors } from "./report/numbers.ts";
 import { geometricMeanOf, maxOf, sumOf } from "./statistics.ts";
+import { remarkKinds } from "./result.ts";
 
 const amount = z.number().nonnegative();
 const latency = amount.nullable();
@@ -52,7 +53,16 @@ const result = z.object({
   stopped: z.boolean().optional(),
   problem: z.string().nullable(),
   remarks: z.array(z.string()).optional(),
-});
+  remarkKinds: z.array(z.enum(remarkKinds).catch("other")).optional(),
+}).overwrite((saved) => ({ ...saved, remarkKinds: saved.remarkKinds ?? saved.remarks?.map(findRemarkKind) }));
+
+/** Earlier releases saved only the texts of their remarks. */
+function findRemarkKind(text: string): typeof remarkKinds[number] {
+  if (text.startsWith("The run is not complete")) return "incomplete";
+  if (text.startsWith("This machine was saturated")) return "saturated";
+  if (text.endsWith("so the waits are too low.")) return "low waits";
+  return text.endsWith(" lost.") ? "lost connections" : "other";
+}
 
 const optionalText = z.string().optional();
 const run = z.object({
@@ -105,14 +115,14 @@ const run = z.object({
   }).optional(),
   /** In earlier releases, only this field shows a run with `--kill-leader`. */
   failover: z.unknown().optional(),
-});
+}).transform(({ clusters, ...rest }) => ({ ...rest, ensembles: clusters }));
 
 /** Reads the report of `zoon bench check` from an earlier release, and converts it to a saved run. */
 const check = z.object({
   cluster: z.string(),
   profile: z.object({ connections: amount, keys: amount, valueBytes: amount, rate: amount }),
   result,
-}).transform(({ cluster, profile, result }): SavedRun => {
+}).transform(({ cluster: hosts, profile, result }): SavedRun => {
   const fixed = {
     mix: { get: 10, set: 1 },
     distribution: "uniform",
@@ -123,7 +133,7 @@ const check = z.object({
   };
   const valueBytes = [profile.valueBytes, profile.valueBytes];
   const parameters = { ...profile, ...fixed, valueBytes, durationMs: Math.round(result.measuredMs) };
-  return { parameters, clusters: [{ hosts: cluster, servers: [{ server: cluster }] }], results: [result] };
+  return { parameters, ensembles: [{ hosts, servers: [{ server: hosts }] }], results: [result] };
 });
 
 export type SavedResult = z.infer<typeof result>;
@@ -145,7 +155,7 @@ export function readSavedRun(file: string): SavedRun {
   if (data.series !== undefined) {
     throw refuse(`it has several loads, which differ in ${data.series.flag}. Save one of them`);
   }
-  if (data.clusters.length > 1) throw refuse("it is already a comparison, made with --against");
+  if (data.ensembles.length > 1) throw refuse("it is already a comparison, made with --against");
   // In earlier releases, only this field shows a run of `zoon bench check`.
   if (Object.hasOwn(json as object, "profile")) data.parameters.preset = "check";
   return data.stopped === undefined ? markStoppedRuns(data) : data;
@@ -240,8 +250,8 @@ function listLoadFlags({ parameters, faults, failover }: SavedRun): Record<strin
 }
 
 /** True if one run used TLS, and another did not, or did not record it. */
-export function differInTls(runs: readonly Pick<SavedRun, "clusters">[]): boolean {
-  return new Set(runs.map(({ clusters }) => clusters[0].tls === true)).size > 1;
+export function differInTls(runs: readonly Pick<SavedRun, "ensembles">[]): boolean {
+  return new Set(runs.map(({ ensembles }) => ensembles[0].tls === true)).size > 1;
 }
 
 /** @returns One entry for each load flag that differs between the runs, such as `--connections 50 and 10`. */

@@ -170,7 +170,7 @@ export class ShellSession {
       timeoutMs: this.#waitMs,
       evenIfRefused: this.#options.waitForConnection,
     });
-    if (problem !== null) throw new NoServerError(problem);
+    if (problem !== null) throw new NoServerError(problem.message);
   }
 
   /** How long a command waits for a connection. */

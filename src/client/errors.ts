@@ -27,6 +27,8 @@ export interface InnerDetails extends ZkErrorDetails {
   readonly need?: string;
   /** Says how the connection was lost, without the fate of the request. */
   readonly loss?: string;
+  /** True if the request waited for a connection in vain. */
+  readonly isUnsent?: boolean;
   /** True if the request may be above the server's `jute.maxbuffer`. */
   readonly mayBeTooLarge?: boolean;
 }

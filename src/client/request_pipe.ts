@@ -24,9 +24,6 @@ import type { SessionMachine } from "./session_machine.ts";
 import type { ClientOptions } from "./types.ts";
 import { watchKinds, type WatchRegistry } from "./watch_registry.ts";
 
-/** Begins the reason of a `ConnectionLossError` for a request that never reached a connection. */
-export const notSent = "not sent";
-
 /** Receives a watch event. It is called in the middle of a frame, so it must not run user code. */
 type NotificationHandler = (type: number, serverPath: string, zxid: Zxid) => void;
 
@@ -288,8 +285,8 @@ export class RequestPipe {
       this.#waitingBytes -= frame.length;
       const waitMs = Math.round(this.#machine.connectionWaitMsMax);
       const reason =
-        `${notSent}, since no server served the session for ${waitMs} ms: ${this.#machine.failures}`;
-      request.failWithConnectionLoss(false, { reason });
+        `not sent, since no server served the session for ${waitMs} ms: ${this.#machine.failures}`;
+      request.failWithConnectionLoss(false, { reason, isUnsent: true });
     }
   }
 

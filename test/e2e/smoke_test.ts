@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import type { Report } from "../../cli/bench/report/report.ts";
+import type { JsonReport } from "../../cli/bench/report/formats.ts";
 import { quoteForShell } from "../../cli/lib/kit/text/shell_word.ts";
 import type { LocalServerView } from "../../cli/lib/local_ensemble/server_view.ts";
 import { isPortFree } from "../../src/local_ensemble/free_port.ts";
@@ -152,7 +152,7 @@ test("a short bench runs a fault's command with its quotes", async () => {
   ];
   const load = "bench --duration 1s --warmup 100ms --connections 3 --keys 10 --rate 100 --json".split(" ");
   const fault = `run:${command.map(quoteForShell).join(" ")}@200ms`;
-  const report: Report = JSON.parse(await succeed(...load, "--fault", fault));
+  const report: JsonReport = JSON.parse(await succeed(...load, "--fault", fault));
   expect(report.results[0].all.count).toBeGreaterThan(0);
   expect(readFileSync(marker, "utf8")).toBe("yes");
 });

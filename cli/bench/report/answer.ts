@@ -15,7 +15,6 @@ import { hasTrend } from "../estimates.ts";
 import { isCleanFaultRun } from "../faults.ts";
 import { pluralizeOperations } from "../goal.ts";
 import { adviseOnRareWrites, computePauseDoubt, isLowerBound } from "../outage.ts";
-import { notComplete } from "../result.ts";
 import { differInTls } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
 import { describeFaults, describeOutage } from "./fault_lines.ts";
@@ -162,7 +161,7 @@ function judgeRun(sides: readonly Side[], { figure, source }: Method, report?: R
   const failures = sides.flatMap((side) => {
     const { name, total, results, stopped } = side;
     const of = sides.length > 1 ? ` with ${name}` : "";
-    if (side.failure) return `${notComplete}${of}: ${side.failure}`;
+    if (side.failure) return `The run is not complete${of}: ${side.failure}`;
     // The search for a rate overloads the servers on purpose.
     if (figure === "highestRate") {
       return total.highestRate ? [] : `No rate that was tried meets ${goal!.text}${of}.`;
@@ -172,7 +171,7 @@ function judgeRun(sides: readonly Side[], { figure, source }: Method, report?: R
     const problem = stopped
       ? `it was ${describeLength(side)}`
       : [total, ...rounds].find(({ problem }) => problem)?.problem;
-    return problem ? `${notComplete}${of}: ${problem}` : [];
+    return problem ? `The run is not complete${of}: ${problem}` : [];
   });
   if (faults && !isCleanFaultRun(faults)) {
     const { missing } = faults.writes;

@@ -116,9 +116,9 @@ export function formatMarkdown(
  *   of a series, for a run that was stopped, for the comparison of a list, for the figures of a round,
  *   for TLS, and for `--network-delay`.
  */
-export function formatCsv({ results, clusters, parameters, series, stopped, variants }: Report): string {
+export function formatCsv({ results, ensembles, parameters, series, stopped, variants }: Report): string {
   const isList = results[0]?.variant !== undefined;
-  const [{ tls }] = clusters;
+  const [{ tls }] = ensembles;
   const hasNetworkDelay = parameters.ensemble?.networkDelayMs !== undefined;
   const ofRounds = findRoundFigures(results);
   const rows = results.flatMap((result) =>
@@ -126,7 +126,7 @@ export function formatCsv({ results, clusters, parameters, series, stopped, vari
       const { figure, value, rounds, verdict } = variants[result.variant ?? 0];
       const bound = (ratio?: number) => Number.isFinite(ratio) ? Number(ratio!.toPrecision(4)) : null;
       return {
-        cluster: result.cluster,
+        cluster: result.hosts,
         round: result.round,
         operation: each.operation,
         count: each.count,
@@ -153,4 +153,26 @@ export function formatCsv({ results, clusters, parameters, series, stopped, vari
     ? Object.keys(rows[0]).join()
     : plainTitles + (stopped ? ",stopped" : "") + (tls ? ",tls" : "");
   return joinBlocks([[titles, ...rows.map((row) => Object.values(row).map(quote).join())]]);
+}
+
+export type JsonReport = ReturnType<typeof toJsonReport>;
+
+/** @returns What `--json` prints, which says `cluster` for an ensemble. */
+export function toJsonReport(
+  { event, date, machine, stopped, parameters, ensembles, results, ...rest }: Report,
+) {
+  return {
+    event,
+    date,
+    machine,
+    stopped,
+    parameters,
+    clusters: ensembles,
+    results: results.map(({ hosts, ensembleIndex, ...result }) => ({
+      cluster: hosts,
+      clusterIndex: ensembleIndex,
+      ...result,
+    })),
+    ...rest,
+  };
 }

@@ -37,11 +37,11 @@ export function nameListValues(flag: string, labels: readonly string[]): string[
 export function namePair(runs: readonly Omit<SavedRun, "results">[], sources: readonly string[]): string[] {
   const nameTls = (tls?: boolean) => tls === undefined ? "TLS not recorded" : tls ? "TLS" : "no TLS";
   const nameDelay = (flag: string, ms?: number) => [flag, nameListValue(flag, ms ? `${ms}ms` : "0")] as const;
-  const traits = runs.map(({ parameters: { ensemble }, clusters }) =>
+  const traits = runs.map(({ parameters: { ensemble }, ensembles }) =>
     new Map<string, string>([
-      ["product", nameProduct({ clusters }) || "version unknown"],
-      ["TLS", differInTls(runs) ? nameTls(clusters[0].tls) : ""],
-      ["servers", formatCount(ensemble?.servers ?? clusters[0].servers.length, "server")],
+      ["product", nameProduct({ ensembles }) || "version unknown"],
+      ["TLS", differInTls(runs) ? nameTls(ensembles[0].tls) : ""],
+      ["servers", formatCount(ensemble?.servers ?? ensembles[0].servers.length, "server")],
       ["observers", formatCount(ensemble?.observers ?? 0, "observer")],
       nameDelay("fsync-delay", ensemble?.fsyncDelayMs),
       nameDelay("network-delay", ensemble?.networkDelayMs),
@@ -57,7 +57,7 @@ export function namePair(runs: readonly Omit<SavedRun, "results">[], sources: re
 }
 
 /** @returns Product and version of the servers, such as `Zoon 0.2.0`; "" if no server reported them. */
-export function nameProduct({ clusters: [{ servers }] }: Pick<SavedRun, "clusters">): string {
+export function nameProduct({ ensembles: [{ servers }] }: Pick<SavedRun, "ensembles">): string {
   const names = servers.flatMap(({ version = "" }) =>
     version.replace(/.*-zoon-/, "Zoon ").replace(/^\d/, "Apache ZooKeeper $&") || []
   );
@@ -65,7 +65,7 @@ export function nameProduct({ clusters: [{ servers }] }: Pick<SavedRun, "cluster
 }
 
 /** @returns The name of a run's servers, followed by `over TLS` if the bench connected with TLS. */
-export function appendTls(name: string, { clusters: [{ tls }] }: Pick<SavedRun, "clusters">): string {
+export function appendTls(name: string, { ensembles: [{ tls }] }: Pick<SavedRun, "ensembles">): string {
   return tls === true ? `${name} over TLS` : name;
 }
 

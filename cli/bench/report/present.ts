@@ -59,7 +59,7 @@ function presentBody(
 }
 
 function describeList([first, ...others]: readonly Side[], { list, figure }: Sources, report: Report) {
-  const { parameters, clusters: [{ hosts }] } = first;
+  const { parameters, ensembles: [{ hosts }] } = first;
   const { servers = 0, observers, fsyncDelayMs, networkDelayMs, set = [] } = parameters.ensemble ?? {};
   const ensemble = [
     appendTls(list === "servers" ? "Local servers" : formatCount(servers, "local server"), first),
@@ -74,7 +74,7 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
   return {
     head: [`${servers === 0 ? appendTls(hosts, first) : ensemble.join(", ")}: ${load}; ${length}`],
     facts: [
-      ...report.clusters.length === 1 ? describeServers(report, "server", connections) : [],
+      ...report.ensembles.length === 1 ? describeServers(report, "server", connections) : [],
       ...describeLogGrowth(report),
       ...describeFsyncs(report),
       ...describeCpuUse(report.results),
@@ -86,7 +86,7 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
 function describePair(sides: readonly Side[], { files, figure }: Sources, report?: Report) {
   const heads = sides.map((side, at) => {
     const [source, product] = [
-      files?.[at] ?? side.clusters[0].hosts,
+      files?.[at] ?? side.ensembles[0].hosts,
       appendTls(nameProduct(side) || "version unknown", side),
     ];
     return `${"AB"[at]}  ${source}: ${product}; ${describeLength(side, figure)}`;

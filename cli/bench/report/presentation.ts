@@ -3,7 +3,7 @@ import { formatBytes, formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Method } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
 import { causesFsyncs, hasValues, isLock, mustRunAlone, needsKeys } from "../load/operations.ts";
-import { lostConnectionsEnd, machineSaturated, notComplete, type Result } from "../result.ts";
+import { type Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
 import { formatQuota } from "./cores.ts";
@@ -95,7 +95,7 @@ export function describeLength(
 
 /** @param connections The most that any variant had. If there are more servers, the last ones get none. */
 export function describeServers(
-  { clusters: [{ servers }], results }: SavedRun,
+  { ensembles: [{ servers }], results }: SavedRun,
   label: string,
   connections: number,
 ): Fact[] {
@@ -108,7 +108,7 @@ export function describeServers(
   });
 }
 
-export function describeLogGrowth({ clusters: [{ written, temporary }] }: SavedRun, side = ""): Fact[] {
+export function describeLogGrowth({ ensembles: [{ written, temporary }] }: SavedRun, side = ""): Fact[] {
   if (temporary) return [[`data${side}`, `temporary, below ${temporary.directory}`]];
   if (written === undefined) return [];
   const log = `about ${formatBytes(written.bytes)} of log on each server`;
@@ -118,7 +118,7 @@ export function describeLogGrowth({ clusters: [{ written, temporary }] }: SavedR
   ]];
 }
 
-export function warnIfInMemory({ clusters: [{ temporary }], parameters }: SavedRun): string[] {
+export function warnIfInMemory({ ensembles: [{ temporary }], parameters }: SavedRun): string[] {
   if (!temporary?.isInMemory) return [];
   const where = parameters.preset ? "in TMPDIR" : "with --data-dir";
   return [
@@ -127,8 +127,8 @@ export function warnIfInMemory({ clusters: [{ temporary }], parameters }: SavedR
 }
 
 /** If a run has several results, the fsync times are in the table instead. */
-export function describeFsyncs({ results, clusters, parameters }: Report): Fact[] {
-  const isReported = clusters.some(({ servers }) => servers.some(({ syncMs }) => syncMs));
+export function describeFsyncs({ results, ensembles, parameters }: Report): Fact[] {
+  const isReported = ensembles.some(({ servers }) => servers.some(({ syncMs }) => syncMs));
   if (results.length === 1 && results[0].fsyncMs !== undefined) {
     return [["fsync", `${formatMilliseconds(results[0].fsyncMs)} ms on average`]];
   }
@@ -165,15 +165,14 @@ export function describeMachine({ machine, date, parameters: { seed } }: SavedRu
 
 /** @returns The remarks of several runs. If remarks differ only in their numbers, only the first is kept. */
 export function collectRemarks(runs: readonly { name: string; result: SavedResult }[]): string[] {
-  // The answer already mentions an incomplete run, and the connections that a fault broke.
-  const isTold = (text: string, { pauseMs }: SavedResult) =>
-    text.startsWith(notComplete) || (pauseMs !== undefined && text.endsWith(lostConnectionsEnd));
-  const all = runs.flatMap(({ name, result }) =>
-    (result.remarks ?? []).flatMap((text) => isTold(text, result) ? [] : { name, text })
+  const all = runs.flatMap(({ name, result: { remarks = [], remarkKinds = [], pauseMs } }) =>
+    remarks.map((text, at) => ({ name, text, kind: remarkKinds[at] }))
+      // The answer already mentions an incomplete run, and the connections that a fault broke.
+      .filter(({ kind }) => kind !== "incomplete" && (kind !== "lost connections" || pauseMs === undefined))
   );
-  const kinds = Map.groupBy(all, ({ text }) => text.replace(/(?<= )[\d.,]+/g, ""));
-  return [...kinds.values()].map(([{ name, text }, ...more]) => {
-    if (runs.length === 1 || (more.length === runs.length - 1 && text.startsWith(machineSaturated))) {
+  const groups = Map.groupBy(all, ({ text }) => text.replace(/(?<= )[\d.,]+/g, ""));
+  return [...groups.values()].map(([{ name, text, kind }, ...more]) => {
+    if (runs.length === 1 || (more.length === runs.length - 1 && kind === "saturated")) {
       return text;
     }
     const similar = more.length > 0 ? ` (similar in ${formatCount(more.length, "other run")})` : "";

@@ -1,5 +1,5 @@
 /** Builds what `--json` prints from the rounds of a run. The other formats show the same figures. */
-import type { Bench, Cluster, Measurement } from "../bench.ts";
+import type { Bench, MeasuredEnsemble, Measurement } from "../bench.ts";
 import { compare, type Comparison, type Method, readFigure, type Side, type Verdict } from "../comparison.ts";
 import { type FaultReport, isCleanFaultRun } from "../faults.ts";
 import { computeMedians } from "../figures.ts";
@@ -23,7 +23,7 @@ export interface Round extends Measurement {
 /** A variant and its rounds. */
 export interface Measured extends Pick<Side, "name" | "label"> {
   readonly load: LoadPlan;
-  readonly bench: Pick<Bench, "cluster">;
+  readonly bench: Pick<Bench, "ensemble">;
   readonly rounds: Round[];
   /** Number of initial rounds that are excluded from the figures. */
   warmUpRounds: number;
@@ -32,10 +32,10 @@ export interface Measured extends Pick<Side, "name" | "label"> {
 }
 
 export type ReportedResult = Round["result"] & {
-  readonly cluster: string;
-  /** Index of its cluster in `clusters`. Two clusters may have the same name. */
-  readonly clusterIndex: number;
-  /** Position of this result among those of its cluster, counted from 1. */
+  readonly hosts: string;
+  /** Index of its ensemble in `ensembles`. Two ensembles may have the same name. */
+  readonly ensembleIndex: number;
+  /** Position of this result among those of its ensemble, counted from 1. */
   readonly round: number;
   /** If a list of values is compared: the index of this result's variant in `variants`. */
   readonly variant?: number;
@@ -52,7 +52,7 @@ export interface Report extends Partial<Comparison> {
   readonly machine: ReturnType<typeof describeThisMachine>;
   /** Parameters of the first result. */
   readonly parameters: LoadParameters;
-  readonly clusters: Cluster[];
+  readonly ensembles: MeasuredEnsemble[];
   /** True if the user stopped the run before its end. */
   readonly stopped: boolean;
   /** One result per list value, or per step of a single rate search; otherwise per round, in run order. */
@@ -78,9 +78,9 @@ export interface Report extends Partial<Comparison> {
 /** Aggregates the rounds of each variant. Each variant's `parameters` describe an average round. */
 export function buildSides(variants: readonly Measured[], question: Question): (Side & { round: Round })[] {
   const parts = question.rounds.isDivided ? question.rounds.count : 1;
-  const sides = variants.map(({ name, label, load, bench: { cluster }, rounds, warmUpRounds, failure }) => {
+  const sides = variants.map(({ name, label, load, bench: { ensemble }, rounds, warmUpRounds, failure }) => {
     const measured = rounds.slice(warmUpRounds);
-    const round = joinRounds(load, measured, cluster, question.figure);
+    const round = joinRounds(load, measured, ensemble, question.figure);
     const ops = load.ops && Math.round(load.ops / parts);
     const parameters = buildParameters({ ...load, durationMs: load.durationMs / parts, ops });
     const results = measured.map(({ result }) => result);
@@ -91,7 +91,7 @@ export function buildSides(variants: readonly Measured[], question: Question): (
       warmUps,
       warmUpsMs: rounds.map(({ outcome }) => outcome.load.warmUpMs),
       parameters,
-      clusters: [cluster],
+      ensembles: [ensemble],
       results,
       failure,
       round,
@@ -99,7 +99,7 @@ export function buildSides(variants: readonly Measured[], question: Question): (
     };
   });
   if (question.source !== "against") return sides;
-  const names = namePair(sides, sides.map(({ clusters }) => clusters[0].hosts));
+  const names = namePair(sides, sides.map(({ ensembles }) => ensembles[0].hosts));
   return sides.map((side, at) => ({ ...side, name: names[at] }));
 }
 
@@ -107,7 +107,7 @@ export function buildSides(variants: readonly Measured[], question: Question): (
 function joinRounds(
   load: LoadPlan,
   rounds: readonly Round[],
-  { servers }: Cluster,
+  { servers }: MeasuredEnsemble,
   figure: Method["figure"],
 ): Round {
   const whole = rounds.filter(({ result }) => !result.stopped);
@@ -149,8 +149,8 @@ export function buildReport(
     const { bench, rounds, warmUpRounds } = variant;
     const faults = (list === undefined ? [round] : rounds).flatMap(({ result }) => result.faults ?? []);
     return {
-      cluster: bench.cluster.hosts,
-      clusterIndex: benches.indexOf(bench),
+      hosts: bench.ensemble.hosts,
+      ensembleIndex: benches.indexOf(bench),
       round: rows.slice(0, at + 1).filter(({ variant }) => variant.bench === bench).length,
       ...list && { variant: variants.indexOf(variant) },
       ...rounds.slice(0, warmUpRounds).includes(round) && { isWarmUp: true },
@@ -172,7 +172,7 @@ export function buildReport(
     event: "report",
     ...common,
     parameters: buildParameters(rows[0]?.round.outcome.load ?? variants[0].load),
-    clusters: benches.map(({ cluster }) => cluster),
+    ensembles: benches.map(({ ensemble }) => ensemble),
     results,
     ...series && { series: { flag: series } },
     variants: sides.map(({ name, total, results }, at) => ({

@@ -1,7 +1,6 @@
 /** Advises on the number of rounds, and on their warm-up. */
 import type { Method, Side } from "../comparison.ts";
 import { mustRunAlone } from "../load/operations.ts";
-import { lowWaitsEnd } from "../result.ts";
 import { maxOf, meanOf } from "../statistics.ts";
 import { measureDiskBoundWrite } from "./bottleneck.ts";
 import { joinWords, nameProduct } from "./names.ts";
@@ -41,7 +40,7 @@ export function warnAboutShortRounds(sides: readonly Side[], method: Method): st
 export function adviseOnLowWaits(sides: readonly Side[]): string[] {
   const low = sides.filter(({ stopped, total, results }) =>
     !stopped && total.all.opsPerSecond > 0 &&
-    [total, ...results].some(({ remarks }) => remarks?.some((text) => text.endsWith(lowWaitsEnd)))
+    [total, ...results].some(({ remarkKinds }) => remarkKinds?.includes("low waits"))
   );
   if (low.length === 0) return [];
   if ("herd-lock" in low[0].parameters.mix) {

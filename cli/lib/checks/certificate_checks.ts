@@ -1,11 +1,10 @@
 import { isAbsolute } from "node:path";
-import { type Logger, silentLogger } from "../../../src/base/log.ts";
+import { type LogFields, type Logger, silentLogger } from "../../../src/base/log.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import type { QuorumTlsConfig } from "../../../src/config/tls_config.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
-import { ownAuthority } from "../../../src/io/tls/certificate_endings.ts";
-import { ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
+import { type Ending, ExpiryWarnings } from "../../../src/io/tls/expiry_warnings.ts";
 import { PeerIdentities } from "../../../src/io/tls/peer_identities.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { findMember } from "../../../src/quorum/membership.ts";
@@ -93,8 +92,8 @@ class CertificateFindings {
     ofAuthority: Finding["severity"],
     read: (logger: Logger, expiry: ExpiryWarnings) => T,
   ): T | undefined {
-    const warn: Logger["warn"] = (message, { path, days, ...facts } = {}) => {
-      const ofExpired = message.startsWith(ownAuthority) ? ofAuthority : "error";
+    const warn = (message: string, { path, days, ...facts }: LogFields = {}, ending?: Ending) => {
+      const ofExpired = ending?.isOwnAuthority ? ofAuthority : "error";
       this.add({
         severity: Number(days) < 0 ? ofExpired : "warning",
         where: String(path),

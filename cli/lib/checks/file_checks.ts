@@ -26,6 +26,7 @@ import { checkMembers } from "./member_checks.ts";
 import { findDataNearConfig } from "../server_data/data_near_config.ts";
 import { findRunningServerPid } from "../server_data/data_user.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
+import { unknownGuardKeys } from "../../../src/config/key_report.ts";
 
 /** A server may write this many snapshots between two purges. */
 const surplusSnapshotsMax = 7;
@@ -70,12 +71,14 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
 
 /**
  * @param onRead Called with the path of each file that belongs to the configuration.
+ * @param ofUnknownGuards The severity of unknown keys that have a security prefix.
  * @returns What is wrong with the lines of a zoo.cfg and the space of its directories. No config if a server
  *   would not start with it.
  */
 export function checkConfig(
   zooCfg: string,
   onRead: (path: string) => void = () => {},
+  ofUnknownGuards: Finding["severity"] = "warning",
 ): { readonly config?: ServerConfig; readonly findings: Finding[] } {
   let loaded: LoadedConfig;
   try {
@@ -108,6 +111,8 @@ export function checkConfig(
       ? "note"
       : message === noClients && config.ensemble === undefined
       ? "error"
+      : message === unknownGuardKeys
+      ? ofUnknownGuards
       : "warning",
     advice,
   }));

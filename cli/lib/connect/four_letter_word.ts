@@ -8,6 +8,12 @@ import { connectSecurely, makeDialOptions } from "../../../src/io/network/node_n
 import { explainTimeout, isImplausibleTimeout } from "../kit/text/timeouts.ts";
 import { getClientTls } from "./client_tls.ts";
 
+/**
+ * Why nothing came: the timeout is too short for a healthy server; the name service is silent; the host
+ * neither accepts nor refuses; the server accepts the connection, and sends nothing.
+ */
+export type Silence = "short timeout" | "lookup" | "connect" | "answer";
+
 /** Reply to a four-letter word, or what went wrong. */
 export type WordAnswer =
   /** All text until the server closed the connection; may be empty. */
@@ -18,6 +24,8 @@ export type WordAnswer =
     readonly problem: string;
     /** True if nothing listens there, or the host does not exist: waiting longer is useless. */
     readonly nothingListens: boolean;
+    /** Set if the problem is that nothing came. */
+    readonly silence?: Silence;
     /** True if the TLS handshake failed because one side refused the other. */
     readonly isTlsRefusal?: boolean;
     /** True if the server ended the connection without an answer. */
@@ -36,12 +44,6 @@ const dropsAfterHandshake =
 /** The problem if a server sends an alert before any key exists. It has seen no certificate by then. */
 const refusesHandshake = "refuses the TLS handshake: its cipher suites (ssl.ciphersuites) may not fit " +
   "its key, or this client; see its log";
-
-/** End of the message for a server that accepts a connection but sends nothing. */
-export const seemsFrozen = "its process is frozen, or this is not its client port";
-
-/** Start of the message for a timeout that is too short for a healthy server. */
-export const hadTooLittleTime = "gave no answer";
 
 /** Longest reply accepted, in bytes. Only a list of very many watches, ephemerals or clients is longer. */
 const answerBytesMax = 16 * 1024 * 1024;
@@ -63,7 +65,7 @@ export function sendFourLetterWord(
   return new Promise((done) => {
     /** True once the server has done its part of a TLS handshake. */
     let hasKeys = false;
-    let step: Step = isIP(host) === 0 ? "lookup" : "connect";
+    let step: Silence = isIP(host) === 0 ? "lookup" : "connect";
     let bytes = 0;
     const chunks: Uint8Array[] = [];
     const ask = () => void socket.write(word);
@@ -75,8 +77,12 @@ export function sendFourLetterWord(
       socket.destroy();
       done(answer.kind === "text" ? answer : { ...answer, problem: answer.problem + formatPortHint(host) });
     };
-    const fail = (problem: string) => settle({ kind: "problem", problem, nothingListens: false });
-    const timer = setTimeout(() => fail(describeSilence(step, timeoutMs)), timeoutMs);
+    const fail = (problem: string, silence?: Silence) =>
+      settle({ kind: "problem", problem, silence, nothingListens: false });
+    const timer = setTimeout(() => {
+      const silence = isImplausibleTimeout(timeoutMs) ? "short timeout" : step;
+      fail(describeSilence(silence, timeoutMs), silence);
+    }, timeoutMs);
     socket.once("lookup", () => step = "connect");
     socket.once("connect", () => step = "answer");
     // With TLS 1.2, a server's reset may come before the event "secureConnect".
@@ -103,6 +109,7 @@ export function sendFourLetterWord(
         kind: "problem",
         problem,
         nothingListens: isRefused(error) || error.code === "ENOTFOUND",
+        silence: error.code === "ETIMEDOUT" ? "connect" : undefined,
         isTlsRefusal: isTlsRefusal(error),
         isDropped,
         refusesClient: hasKeys && (isDropped || isAlert),
@@ -118,13 +125,13 @@ function formatPortHint(host: string): string {
   return isPort ? `; ${host} is read as a host. For that port of this machine, write 127.0.0.1:${host}` : "";
 }
 
-/** The stage that a request has reached. */
-type Step = "lookup" | "connect" | "answer";
-
-function describeSilence(step: Step, timeoutMs: number): string {
+function describeSilence(silence: Silence, timeoutMs: number): string {
   const within = `within ${explainTimeout(timeoutMs)}`;
-  if (isImplausibleTimeout(timeoutMs)) return `${hadTooLittleTime} ${within}`;
-  if (step === "lookup") return `the DNS lookup of its name got no answer ${within}`;
-  if (step === "connect") return `${doesNotAnswer} ${within}`;
-  return `accepts connections but does not answer ${within}: ${seemsFrozen}`;
+  return {
+    "short timeout": `gave no answer ${within}`,
+    lookup: `the DNS lookup of its name got no answer ${within}`,
+    connect: `${doesNotAnswer} ${within}`,
+    answer:
+      `accepts connections but does not answer ${within}: its process is frozen, or this is not its client port`,
+  }[silence];
 }

@@ -6,8 +6,7 @@
  */
 import { type ClientOptions, ConnectionLossError, ErrorCode, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { limits } from "../../../src/base/limits.ts";
-import { createZkError } from "../../../src/client/errors.ts";
-import { notSent } from "../../../src/client/request_pipe.ts";
+import { createZkError, getInnerDetails } from "../../../src/client/errors.ts";
 
 /** Client options that leave the size limit of requests to the server. */
 export const anyRequestSize = { requestBytesMax: 0x7fff_ffff } satisfies ClientOptions;
@@ -49,7 +48,7 @@ async function isSizeAccepted(client: ZooKeeper, bytes: number): Promise<boolean
     if (!(error instanceof ZkError)) throw error;
     // An error reply proves that the server accepts a request of this size.
     if (!(error instanceof ConnectionLossError)) return true;
-    if (error.reason.startsWith(notSent)) throw error;
+    if (getInnerDetails(error).isUnsent) throw error;
     return false;
   }
 }

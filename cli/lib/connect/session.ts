@@ -10,7 +10,7 @@ import {
 import { getClientTls } from "./client_tls.ts";
 import { readEnvironmentCredentials } from "./credentials.ts";
 import { diagnose, type Finding, formatServerProblems } from "./diagnosis.ts";
-import { failure, wrongUsage } from "../kit/errors.ts";
+import { type CliError, failure, wrongUsage } from "../kit/errors.ts";
 import { writeErr } from "../kit/output.ts";
 import { adviseOnStartingServer } from "./which_server/installed_config.ts";
 import { explainTimeout, formatTimeout } from "../kit/text/timeouts.ts";
@@ -37,24 +37,24 @@ export interface SessionWait {
 /**
  * Waits until a client has its session.
  *
- * @returns A message with what is wrong at each server; null if there is a session.
+ * @returns The error, which says what is wrong at each server; null if there is a session.
  * @throws {AuthFailedError}
  */
 export async function waitForSession(
   client: ZooKeeper,
   servers: string,
   { timeoutMs = connectTimeoutMs, evenIfRefused = false }: SessionWait = {},
-): Promise<string | null> {
+): Promise<CliError | null> {
   const firstMs = evenIfRefused ? timeoutMs : Math.min(refusedTimeoutMs, timeoutMs);
   if (await isConnected(client, firstMs)) return null;
   const diagnosis = diagnose(servers);
   // An unresponsive server may delay the diagnosis. Stop waiting for the diagnosis if a session opens.
   const findings = await Promise.race([diagnosis, client.connected().then(() => null, () => diagnosis)]);
   if (findings === null) return null;
-  if (!evenIfRefused && findings.every(({ isLasting }) => isLasting)) return formatConnectFailure(findings);
+  if (!evenIfRefused && findings.every(({ isLasting }) => isLasting)) return cannotConnect(findings);
   if (firstMs < timeoutMs && await isConnected(client, timeoutMs - firstMs)) return null;
   const last = firstMs < timeoutMs ? await diagnose(servers) : findings;
-  return `${formatConnectFailure(last)}\nNo session within ${explainTimeout(timeoutMs)}`;
+  return cannotConnect(last, explainTimeout(timeoutMs));
 }
 
 /**
@@ -68,14 +68,20 @@ export async function keepWaitingForSession(
   servers: string,
   waitMs: number,
   signal?: AbortSignal,
-): Promise<string | null> {
+): Promise<CliError | null> {
   const endMs = performance.now() + waitMs;
   const problem = await waitForSession(client, servers);
   const timeoutMs = endMs - performance.now();
   if (problem === null || timeoutMs <= 0 || signal?.aborted === true) return problem;
-  writeErr(`zoon: ${problem}\nzoon: waiting for a server\n`);
+  writeErr(`zoon: ${problem.message}\nzoon: waiting for a server\n`);
   if (await isConnected(client, timeoutMs)) return null;
-  return `${formatConnectFailure(await diagnose(servers))}\nNo session within ${formatTimeout(waitMs)}`;
+  return cannotConnect(await diagnose(servers), formatTimeout(waitMs));
+}
+
+/** @param waited For how long, if the command has waited. */
+function cannotConnect(findings: readonly Finding[], waited?: string): CliError {
+  const kind = findings.some(({ nothingListens }) => nothingListens) ? "nothing listens" : undefined;
+  return failure(formatConnectFailure(findings) + (waited ? `\nNo session within ${waited}` : ""), { kind });
 }
 
 async function isConnected(client: ZooKeeper, timeoutMs: number): Promise<boolean> {
@@ -127,7 +133,7 @@ export async function openSession(
       ? await keepWaitingForSession(client, servers, Infinity)
       : await waitForSession(client, servers, wait);
     if (problem === null) return client;
-    throw failure(problem);
+    throw problem;
   } catch (error) {
     await client.close();
     if (error instanceof AuthFailedError) throw failure(error.reason);

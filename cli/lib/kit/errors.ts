@@ -20,7 +20,11 @@ export const ExitCode = {
 
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
+/** The causes that some caller treats differently from other failures. */
+export type FailureKind = "nothing listens" | "partly deleted" | "no quota" | "invalid quota";
+
 interface ErrorDetails {
+  readonly kind?: FailureKind;
   readonly code?: string;
   readonly path?: string;
   readonly sentence?: string;
@@ -33,14 +37,16 @@ export class CliError extends Error {
   readonly exitCode: ExitCode;
   /** Name of the error for programs, such as `NONODE`. The shell prints it with `--json`. */
   readonly code: string;
+  readonly kind: FailureKind | undefined;
   readonly path: string | null;
   /** Apache's wording, which scripts may look for. The shell prints it first. Default: the message. */
   readonly sentence: string;
 
-  constructor(exitCode: ExitCode, message: string, { code, path, sentence, cause }: ErrorDetails = {}) {
+  constructor(exitCode: ExitCode, message: string, { kind, code, path, sentence, cause }: ErrorDetails = {}) {
     super(message, { cause });
     this.exitCode = exitCode;
     this.code = code ?? (exitCode === ExitCode.usage ? "USAGE" : "FAILED");
+    this.kind = kind;
     this.path = path ?? null;
     this.sentence = sentence ?? message;
   }

@@ -6,7 +6,7 @@ import type { SicknessStatus } from "../../../src/admin/status_view.ts";
 import type { FailedHandshake } from "../../../src/base/network.ts";
 import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
 import { askOrExplain } from "../connect/diagnosis.ts";
-import { sendFourLetterWord, type WordAnswer } from "../connect/four_letter_word.ts";
+import { sendFourLetterWord, type Silence, type WordAnswer } from "../connect/four_letter_word.ts";
 import {
   parseMntrFigures,
   parsePairs,
@@ -22,6 +22,7 @@ export interface ServerEvidence {
   readonly server: string;
   /** Why the server did not answer; undefined if it did. */
   readonly problem?: string;
+  readonly silence?: Silence;
   /** True if nothing listens on the server's port, or its host does not exist. */
   readonly nothingListens?: boolean;
   /** True if the server runs, but refuses this client's TLS certificate. */
@@ -87,7 +88,7 @@ export async function examineServer(
     const answer = await ask(address, word, timeoutMs);
     if (answer.kind === "problem") {
       const { refused } = readReplies(server, replies);
-      return { server, problem: answer.problem, isServing: false, refused };
+      return { server, problem: answer.problem, silence: answer.silence, isServing: false, refused };
     }
     replies[word] = answer.text;
   }
@@ -106,8 +107,8 @@ export async function readStatus(
   const finding = parseSrvrAnswer(srvr);
   if (finding.kind === "unreachable") {
     const { problem, nothingListens } = finding;
-    const refusesClient = srvr.kind === "problem" && srvr.refusesClient;
-    return { server, problem, nothingListens, refusesClient, isServing: false, refused: [] };
+    const { refusesClient, silence } = srvr.kind === "problem" ? srvr : {};
+    return { server, problem, silence, nothingListens, refusesClient, isServing: false, refused: [] };
   }
   const mntr = finding.kind === "forbidden" ? undefined : await ask(address, "mntr", timeoutMs);
   const readText = (answer?: WordAnswer) => answer?.kind === "text" ? answer.text : undefined;

@@ -5,7 +5,6 @@ import { type FailedLookup, lookupRemedy } from "../../../src/admin/lookup_text.
 import { describeSickness, getSicknessRemedy, hasFallenBehind } from "../../../src/admin/sickness_text.ts";
 import { doesNotAnswer } from "../../../src/client/dial_problem.ts";
 import { describeDiskError } from "../connect/diagnosis.ts";
-import { hadTooLittleTime, seemsFrozen } from "../connect/four_letter_word.ts";
 import { formatBytes, formatCount } from "../kit/text/quantities.ts";
 import { findDigestMismatches } from "./digest_findings.ts";
 import type { Finding } from "./finding.ts";
@@ -43,17 +42,17 @@ const largeReplyBytes = 0.8 * defaultBytesMax;
 
 const table: Readonly<Record<string, Row>> = {
   noAnswer: {
-    find: ({ problem, localRemedy }) => {
+    find: ({ problem, silence, localRemedy }) => {
       if (problem === undefined) return undefined;
-      if (problem.endsWith(seemsFrozen)) {
+      if (silence === "answer") {
         return { severity: "error", seen: problem, advice: localRemedy ?? frozenRemedy };
       }
-      if (problem.startsWith(hadTooLittleTime)) {
+      if (silence === "short timeout") {
         return { severity: "error", seen: problem, advice: "ask again with a longer --timeout" };
       }
       return {
         severity: "error",
-        seen: problem.startsWith(doesNotAnswer) ? problem : `${doesNotAnswer}: ${problem}`,
+        seen: silence === "connect" ? problem : `${doesNotAnswer}: ${problem}`,
         advice: localRemedy ?? "start it, or check the address and the firewall",
       };
     },

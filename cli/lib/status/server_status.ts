@@ -1,7 +1,6 @@
 /** The state of a server, as `status`, `health` and the console name it. */
 import { describeSickness, getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
-import { seemsFrozen } from "../connect/four_letter_word.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
 import { type MonitorReport, readMntr } from "./server_report.ts";
 import { formatWaitReason } from "./waiting.ts";
@@ -45,7 +44,7 @@ export function findServerProblem(
 ): string | null {
   const { problem, report, refused } = server;
   if (problem !== undefined) {
-    const remedy = server.localRemedy ?? (problem.endsWith(seemsFrozen) ? frozenRemedy : undefined);
+    const remedy = server.localRemedy ?? (server.silence === "answer" ? frozenRemedy : undefined);
     return remedy === undefined ? problem : `${problem}. Next: ${remedy}`;
   }
   if (refused.includes("srvr")) {

@@ -156,6 +156,7 @@ function explainDeleteFailure(root: string, error: unknown, deleted: number): un
   const { path, reason } = error.cause;
   const why = path !== null && isReservedPath(path) ? "it belongs to the server" : reason;
   return failure(`Some znodes below ${root} were not deleted: ${path}: ${why}`, {
+    kind: "partly deleted",
     code: "PARTIAL",
     path: root,
     sentence: `Failed to delete some node(s) in the subtree!\n${error.cause.message}`,

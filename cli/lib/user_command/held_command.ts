@@ -94,7 +94,7 @@ export class HeldRun implements AsyncDisposable {
         this.signal.addEventListener("abort", () => reject(this.signal.reason));
       });
       const problem = await Promise.race([waiting, asked]);
-      if (problem !== null && !this.signal.aborted) throw new CliError(ExitCode.zoonFailed, problem);
+      if (problem !== null && !this.signal.aborted) throw new CliError(ExitCode.zoonFailed, problem.message);
       return client;
     } catch (error) {
       if (error instanceof BadArgumentsError) throw wrongUsage(error.reason);

@@ -2,7 +2,6 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DiskError } from "../../../src/base/disk.ts";
 import { readEnvFiles } from "../../../src/config/env_files.ts";
-import { unknownGuardKeys } from "../../../src/config/key_report.ts";
 import { isAboutSecurity } from "../../../src/config/keys.ts";
 import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
@@ -77,9 +76,7 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
   }
   // Treat unknown access-control keys as errors: Zoon would start, but might admit clients that Apache
   // refuses.
-  const findings = (isDataDir ? [] : checkConfig(zooCfg).findings).map((finding): Finding =>
-    finding.seen.startsWith(unknownGuardKeys) ? { ...finding, severity: "error" } : finding
-  );
+  const findings = isDataDir ? [] : checkConfig(zooCfg, undefined, "error").findings;
   const obstacles = findings.filter(({ severity }) => severity === "error");
   const changes = findings.filter(({ severity }) => severity === "warning").map(({ seen }) => seen);
   if (obstacles.length > 0) return { obstacles, order: [], changes };

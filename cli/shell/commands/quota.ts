@@ -1,6 +1,6 @@
 import { NoNodeError, type ZooKeeper } from "../../../mod.ts";
 import { type Answer, defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
-import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { checkPath } from "../../lib/kit/path_check.ts";
 import { noRootQuota, quotaLimitsPath, quotaRoot } from "../../lib/kit/explain_refusal.ts";
 import {
@@ -55,13 +55,14 @@ export const setQuotaCommand = defineCommand({
     const path = call.text(0);
     if (path.startsWith(quotaRoot)) {
       throw failure(`cannot set a quota under the path: ${quotaRoot}`, {
+        kind: "invalid quota",
         code: "BADARGUMENTS",
         path,
       });
     }
     const { client } = shell;
     if (await client.exists(path) === null) {
-      throw failure(`${path} does not exist.`, { code: "NONODE", path });
+      throw failure(`${path} does not exist.`, { kind: "no quota", code: "NONODE", path });
     }
     if (path === "/") throw wrongUsage(noRootQuota, "Path must not end with / character");
     await checkNoQuotaBelow(client, path, shell.signal);
@@ -152,11 +153,15 @@ function readLimit(flags: FlagValues<typeof limitFlags>): Limit {
   if (value === null || value > largest || value < -largest - 1n) {
     const { short } = limitFlags[flag as keyof typeof keys];
     const problem = `-${short} takes a whole number, not ${JSON.stringify(text)}`;
-    throw wrongUsage(problem, "NumberFormatException happens when parsing the option value");
+    throw invalidLimit(problem, "NumberFormatException happens when parsing the option value");
   }
-  if (counts && value <= 0n) throw wrongUsage("the num quota must be greater than zero");
-  if (value < 0n) throw wrongUsage("the bytes quota must be greater than or equal to zero");
+  if (counts && value <= 0n) throw invalidLimit("the num quota must be greater than zero");
+  if (value < 0n) throw invalidLimit("the bytes quota must be greater than or equal to zero");
   return { key, value };
+}
+
+function invalidLimit(message: string, sentence?: string): CliError {
+  return new CliError(ExitCode.usage, message, { kind: "invalid quota", sentence });
 }
 
 async function writeLimit(

@@ -2,7 +2,7 @@
 import { NoNodeError, ZkError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
 import { parseAcl } from "../../lib/kit/text/acl_text.ts";
-import { failure } from "../../lib/kit/errors.ts";
+import { failure, type FailureKind } from "../../lib/kit/errors.ts";
 import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { deleteAllCommand } from "../commands/delete_all.ts";
@@ -18,8 +18,8 @@ export interface ApacheCommand {
   readonly letters?: string;
   /** Minimum and maximum number of operands. Further operands are ignored. */
   readonly operands: readonly [number, number];
-  /** Failures that Apache's shell prints, but for which it exits with 0. */
-  readonly forgiven?: RegExp;
+  /** The kind or code of the failure that Apache's shell prints, but for which it exits with 0. */
+  readonly forgiven?: FailureKind | "AUTHFAILED";
   /** @returns A replacement for our command in this call; null to run our command. */
   readonly runOf?: (call: Call) => ((call: Call, shell: Shell) => Promise<Answer | null>) | null;
 }
@@ -35,7 +35,7 @@ export const apacheCommands: ReadonlyMap<string, ApacheCommand> = new Map(Object
       letters: "m:",
       operands: [1, 1],
     },
-    addauth: { usage: "scheme auth", letters: "", operands: [1, 2], forgiven: /AuthFailed/ },
+    addauth: { usage: "scheme auth", letters: "", operands: [1, 2], forgiven: "AUTHFAILED" },
     close: nothing,
     config: { usage: "[-c] [-w] [-s]", letters: "cws", operands: [0, 0] },
     connect: { usage: "host:port", operands: [0, 1] },
@@ -45,7 +45,7 @@ export const apacheCommands: ReadonlyMap<string, ApacheCommand> = new Map(Object
       usage: "path [-b batch size]",
       letters: "b:",
       operands: [1, 1],
-      forgiven: /^Failed to delete/,
+      forgiven: "partly deleted",
       runOf: (call) => call.text(0) === "/" ? deleteRoot : null,
     },
     delquota: { usage: "[-n|-b|-N|-B] path", letters: "nbNB", operands: [1, 1] },
@@ -60,7 +60,7 @@ export const apacheCommands: ReadonlyMap<string, ApacheCommand> = new Map(Object
     getAllChildrenNumber: onePath,
     getEphemerals: { usage: "path", letters: "", operands: [0, 1] },
     history: nothing,
-    listquota: { ...onePath, forgiven: /^quota for .* does not exist/ },
+    listquota: { ...onePath, forgiven: "no quota" },
     ls: {
       usage: "[-s] [-w] [-R] path",
       letters: "swR",
@@ -93,7 +93,7 @@ export const apacheCommands: ReadonlyMap<string, ApacheCommand> = new Map(Object
       usage: "-n|-b|-N|-B val path",
       letters: "n:b:N:B:",
       operands: [1, 1],
-      forgiven: /^(?:cannot set a quota|the (?:num|bytes) quota must|NumberFormatException)/,
+      forgiven: "invalid quota",
     },
     stat: { usage: "[-w] path", letters: "w", operands: [1, 1] },
     sync: onePath,
@@ -123,6 +123,7 @@ async function deleteRoot(call: Call, shell: Shell): Promise<Answer | null> {
   if (shell.client.chroot !== "") return await deleteAllCommand.run!(call, shell);
   await listSubtree(shell.client, "/", { signal: shell.signal });
   throw failure("/ cannot be deleted, only what is below it", {
+    kind: "partly deleted",
     sentence: "Failed to delete some node(s) in the subtree!",
   });
 }

@@ -188,7 +188,8 @@ export class ZkCli implements LineRunner {
       // What an apply has left is no advice.
       const isOfApply = error instanceof CliError && error.cause instanceof ApplyError;
       shell.warn(shell.host.showsProgress || isOfApply ? message : sentence);
-      this.exitCode = apache?.forgiven?.test(sentence) === true ? 0 : 1;
+      const cause = (error instanceof CliError ? error.kind : undefined) ?? json.code;
+      this.exitCode = cause === apache?.forgiven ? 0 : 1;
       if (error instanceof Uncaught && !shell.isPrompt) shell.quit();
     }
   }

@@ -17,9 +17,6 @@ export interface CertificateUse {
   readonly isForClients?: boolean;
 }
 
-/** Begins the warnings of an authority that has signed this server's certificate, directly or not. */
-export const ownAuthority = "A CA certificate of this server's chain";
-
 /**
  * @returns The server's own certificate, its signers up to the first trusted one, and the trusted certificate
  *   that expires last. With that one, the last peer is locked out.
@@ -44,7 +41,8 @@ export function listCertificateEndings(
   }
   const watch = (authority: X509Certificate, { path }: StoreFile) =>
     endings.push({
-      what: ownAuthority,
+      what: "A CA certificate of this server's chain",
+      isOwnAuthority: true,
       path,
       subject: formatSubject(authority),
       endsMs: readExpiryMs(authority),

@@ -1,4 +1,4 @@
-import type { Logger } from "../../base/log.ts";
+import type { LogFields } from "../../base/log.ts";
 import type { CertificateTimes } from "../../base/network.ts";
 
 const dayMs = 86_400_000;
@@ -14,18 +14,25 @@ export interface Ending {
   readonly endsMs: number;
   /** Tells a certificate from the others in its file. */
   readonly subject?: string;
+  /** True for an authority that has signed this server's certificate, directly or not. */
+  readonly isOwnAuthority?: boolean;
   /** True if peers may work without it. Once it has expired, it no longer counts for `firstEndMs`. */
   readonly isOptional?: boolean;
 }
 
+/** A logger, or a check that also needs to know what expires. */
+interface Warned {
+  warn(message: string, fields: LogFields, ending: Ending): void;
+}
+
 /** Warns in the log 30, 7 and 1 days before a certificate expires, and when it has expired. */
 export class ExpiryWarnings implements CertificateTimes {
-  readonly #logger: Logger;
+  readonly #logger: Warned;
   readonly #wallMs: () => number;
   /** The expiry times by owner. `warned.days` is the lowest of {@link warnDays} that was logged. */
   readonly #endings = new Map<object, readonly (Ending & { readonly warned: { days: number } })[]>();
 
-  constructor(logger: Logger, wallMs: () => number) {
+  constructor(logger: Warned, wallMs: () => number) {
     this.#logger = logger;
     this.#wallMs = wallMs;
   }
@@ -55,7 +62,8 @@ export class ExpiryWarnings implements CertificateTimes {
 
   /** Logs the warnings that are due. Call it at least once a day. */
   check(): void {
-    for (const { what, path, endsMs, subject, warned } of this.#all) {
+    for (const ending of this.#all) {
+      const { what, path, endsMs, subject, warned } = ending;
       const days = Math.floor((endsMs - this.#wallMs()) / dayMs);
       const limit = warnDays.find((each) => days < each);
       if (limit === undefined || limit >= warned.days) continue;
@@ -65,7 +73,7 @@ export class ExpiryWarnings implements CertificateTimes {
         ...(subject === undefined ? {} : { subject }),
         expires: new Date(endsMs).toISOString(),
         days,
-      });
+      }, ending);
     }
   }
 

@@ -5,7 +5,7 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Report } from "../../../../cli/bench/report/report.ts";
+import type { JsonReport } from "../../../../cli/bench/report/formats.ts";
 import { startProcess } from "../../../kit/processes/process.ts";
 import { startServer } from "../../../kit/processes/server.ts";
 import { makeTempPath } from "../../../kit/processes/temporary.ts";
@@ -26,7 +26,7 @@ const brief = "--warmup 100ms --connections 4 --keys 10";
 async function bench(words: string, more: string[] = [], env: Record<string, string> = {}) {
   const run = startZoon(["bench", ...words.split(" "), ...more], { env });
   const { code } = await run.ended;
-  return { code, out: run.out, err: run.err, report: () => JSON.parse(run.out) as Report };
+  return { code, out: run.out, err: run.err, report: () => JSON.parse(run.out) as JsonReport };
 }
 
 describe.concurrent("servers", () => {

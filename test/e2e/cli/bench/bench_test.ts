@@ -4,7 +4,7 @@
  * tested in virtual time, in unit/cli/bench/.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
-import type { Report } from "../../../../cli/bench/report/report.ts";
+import type { JsonReport } from "../../../../cli/bench/report/formats.ts";
 import { listChildPids } from "../../../../src/io/process/system_file.ts";
 import { type RunningProcess, startProcess } from "../../../kit/processes/process.ts";
 import { type RunningServer, startServer } from "../../../kit/processes/server.ts";
@@ -43,7 +43,7 @@ function awaitRecovery(run: RunningProcess) {
 }
 
 /** Stops a run with `--ticks --json`. */
-async function stopRun(run: RunningProcess): Promise<Report> {
+async function stopRun(run: RunningProcess): Promise<JsonReport> {
   expect((await run.stop("SIGINT")).code).toBe(130);
   return JSON.parse(run.out.trim().split("\n").at(-1)!);
 }
@@ -213,7 +213,7 @@ describe("zoon bench", () => {
     await second.stop();
   });
 
-  test("compares two clusters in alternating rounds, each with a tree of its own", async () => {
+  test("compares two ensembles in alternating rounds, each with a tree of its own", async () => {
     const other = await startServer({ cfg: null });
     const against = `${other.host}:${other.port}`;
     const words = ["-s", hosts, "--against", against, "--rounds", "2", "--ops", "100", "--mix", "get"];

@@ -1,7 +1,7 @@
 /** `zoon ensemble -- COMMAND` and `zoon bench --servers`. */
 import { expect, test } from "bun:test";
 import { existsSync, readdirSync } from "node:fs";
-import type { Report } from "../../../../cli/bench/report/report.ts";
+import type { JsonReport } from "../../../../cli/bench/report/formats.ts";
 import {
   findConnectionProblem,
   nothingListensThere,
@@ -65,7 +65,7 @@ test("the bench starts servers for each size, with the keys and the disk that we
     ...patientFlags,
   );
   await run.ended;
-  const { clusters, results }: Report = JSON.parse(run.out);
+  const { clusters, results }: JsonReport = JSON.parse(run.out);
   const ticks = clusters.map(({ servers }) => servers.map(({ configuration }) => configuration?.tickTime));
   expect(ticks).toEqual([["700"], ["700", "700"]]);
   expect(results.map(({ clusterIndex, all }) => [clusterIndex, all.p50Ms! >= 20])).toEqual([[0, true], [
@@ -95,7 +95,7 @@ test("the bench puts its servers apart, and each form of the report says so", as
 test("the bench compares ensembles with and without observers", async () => {
   const run = start(`bench --servers 1 --observers 0,1 --ops 30 ${brief}`, ...patientFlags);
   await run.ended;
-  const { clusters, variants }: Report = JSON.parse(run.out);
+  const { clusters, variants }: JsonReport = JSON.parse(run.out);
   expect(variants.map(({ name }) => name)).toEqual(["0 observers", "1 observer"]);
   expect(clusters[1].servers.map(({ mode }) => mode)).toEqual(["leader", "observer"]);
 });
@@ -104,7 +104,7 @@ test("each value of --vary gets its servers, and each round its fault", async ()
   const fault = "--fault kill:1@100ms+100ms --goal max<20s --rounds 2 --duration 1s";
   const run = start(`bench --servers 3 --vary tickTime=600,700 ${fault} ${brief}`, ...patientFlags);
   await run.ended;
-  const { clusters, results, variants }: Report = JSON.parse(run.out);
+  const { clusters, results, variants }: JsonReport = JSON.parse(run.out);
   expect(clusters.map(({ servers }) => servers[0].configuration?.tickTime)).toEqual(["600", "700"]);
   expect(variants.map(({ name, rounds }) => [name, rounds.length])).toEqual([["tickTime=600", 2], [
     "tickTime=700",

@@ -9,6 +9,7 @@ import { present } from "../../../../cli/bench/report/present.ts";
 import { buildReport, type Round } from "../../../../cli/bench/report/report.ts";
 import { buildResult } from "../../../../cli/bench/result.ts";
 import type { ServerFacts } from "../../../../cli/bench/target.ts";
+import { toJsonReport } from "../../../../cli/bench/report/formats.ts";
 
 export const [{ load }] = readQuestion({ duration: 1000, seed: 1 }).variants;
 
@@ -60,13 +61,13 @@ export function roundOf(outcome: Outcome, more: Partial<Round["result"]> = {}): 
 export function runOf(question: Question, rounds: Round[][], servers: ServerFacts[] = [{ server: "a:1" }]) {
   const hosts = servers.map(({ server }) => server).join();
   const written = Object.assign(new Written(), { txns: 1200, bytes: 250_000 });
-  const cluster = { hosts, tls: false, servers, written, leftovers: [], temporary: undefined };
+  const ensemble = { hosts, tls: false, servers, written, leftovers: [], temporary: undefined };
   const variants = question.variants.map(({ load, label }, at) => (
-    { name: `variant ${at + 1}`, label, load, bench: { cluster }, rounds: rounds[at], warmUpRounds: 0 }
+    { name: `variant ${at + 1}`, label, load, bench: { ensemble }, rounds: rounds[at], warmUpRounds: 0 }
   ));
   const stopped = rounds.flat().some(({ result }) => result.stopped);
   const { report, sides } = buildReport(variants, question, { stopped });
-  return { report, presentation: present(sides, question, report) };
+  return { report, json: toJsonReport(report), presentation: present(sides, question, report) };
 }
 
 /** A run of one round. */

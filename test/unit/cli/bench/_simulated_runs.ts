@@ -139,7 +139,7 @@ export class SimulatedRun {
         name,
         label: name,
         parameters: { ...parameters, mix, rate },
-        clusters: [],
+        ensembles: [],
         results,
         warmUps,
         total,

@@ -6,7 +6,7 @@ import type { Cue } from "../../../../cli/bench/load/cue.ts";
 import type { BenchPlan, Share } from "../../../../cli/bench/load/plan.ts";
 import * as remote from "../../../../cli/bench/load/remote_load.ts";
 import * as machine from "../../../../cli/bench/machine.ts";
-import type { Report } from "../../../../cli/bench/report/report.ts";
+import type { JsonReport } from "../../../../cli/bench/report/formats.ts";
 import * as round from "../../../../cli/bench/round.ts";
 import * as target from "../../../../cli/bench/target.ts";
 import * as session from "../../../../cli/lib/connect/session.ts";
@@ -56,7 +56,7 @@ export async function runVirtually(words: string, servers: readonly VirtualServe
     return outcome;
   });
   const { code, out, err } = await runInVirtualTime(`-s ${serverA} --seed 1 --json ${words}`);
-  return { code, err, report: JSON.parse(out) as Report & { answer: string[] }, rounds, znodes };
+  return { code, err, report: JSON.parse(out) as JsonReport & { answer: string[] }, rounds, znodes };
 }
 
 /** A worker of `--workers` runs in this process, since no other process has its virtual time. */

@@ -157,8 +157,8 @@ describe("advice names only flags that the same run accepts", () => {
     );
     expect(presentation.bottleneck).toStartWith("The disk limited the sets");
     expect(listFlags(presentation.bottleneck)).toEqual([]);
-    const clusters = [{ ...report.clusters[0], temporary: { directory: "/tmp", isInMemory: true } }];
-    expect(warnIfInMemory({ ...report, clusters, parameters: { ...report.parameters, preset: "check" } }))
+    const ensembles = [{ ...report.ensembles[0], temporary: { directory: "/tmp", isInMemory: true } }];
+    expect(warnIfInMemory({ ...report, ensembles, parameters: { ...report.parameters, preset: "check" } }))
       .toEqual([expect.stringContaining("on a disk in TMPDIR")]);
   });
 

@@ -26,7 +26,7 @@ import { load, outcomeOf, plainRunOf } from "./_outcome.ts";
 type Load = Pick<Side["parameters"], "mix" | "rate">;
 const sets: Load = { mix: { set: 1 }, rate: null };
 const roundOf = (...given: Parameters<typeof outcomeOf>) => buildResult(outcomeOf(...given), []);
-const clusters = [{ hosts: "a:1", servers: [{ server: "a:1" }] }];
+const ensembles = [{ hosts: "a:1", servers: [{ server: "a:1" }] }];
 const parameters = buildParameters(load);
 const sidesOf = (rounds: SavedResult[][], load = sets) =>
   rounds.map((results, at): Side => (
@@ -34,7 +34,7 @@ const sidesOf = (rounds: SavedResult[][], load = sets) =>
       name: "ABC"[at],
       label: "ABC"[at],
       parameters: { ...parameters, ...load },
-      clusters,
+      ensembles,
       results,
       total: averageRounds(results),
     }
@@ -56,7 +56,7 @@ test("Student's t agrees with the tables", () => {
 test("names show what differs", () => {
   const runOf = (fsyncDelayMs: number, set: string[] = [], version = "3.9.5-zoon-0.2.0") => ({
     parameters: { ...parameters, ensemble: { servers: 3, fsyncDelayMs, set } },
-    clusters: [{ hosts: "a:1", servers: [{ server: "a:1", version }] }],
+    ensembles: [{ hosts: "a:1", servers: [{ server: "a:1", version }] }],
   });
   const beside = (other: ReturnType<typeof runOf>) =>
     namePair([runOf(0), other], ["a.json", "b.json"]).join(" ");
@@ -292,7 +292,7 @@ describe("--fail-if-slower 10%", () => {
 describe("saved runs", () => {
   const directory = makeTempDir();
   const released = join(import.meta.dir, "saved_by_41516712.json");
-  const today = plainRunOf(outcomeOf({ gets: 100, sets: 10 })).report;
+  const today = plainRunOf(outcomeOf({ gets: 100, sets: 10 })).json;
   let files = 0;
   const fileOf = (content: string | Uint8Array | object) => {
     const file = join(directory, `${++files}.json`);
@@ -342,6 +342,19 @@ describe("saved runs", () => {
       /^FAIL {2}The run is not complete with B: it was stopped after \S+ s of 60 s$/,
     );
     expect(decision).toBe("fail");
+  });
+
+  test("of an earlier release get the kinds of their remarks", () => {
+    const whole = JSON.parse(readFileSync(released, "utf8"));
+    const kinds = {
+      "The run is not complete: no request succeeded.": "incomplete",
+      "2 connections were lost.": "lost connections",
+      "This machine was saturated, and other work took 1.0 of its 2 cores.": "saturated",
+      "Only 3 of 50 connections got the lock, so the waits are too low.": "low waits",
+      "1 session expired.": "other",
+    };
+    const file = fileOf({ ...whole, results: [{ ...whole.results[0], remarks: Object.keys(kinds) }] });
+    expect<unknown>(readSavedRun(file).results[0].remarkKinds).toEqual(Object.values(kinds));
   });
 
   test("are refused with the reason if they are something else", () => {

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import * as os from "node:os";
 import { findLocalProcesses, watchCpu } from "../../../../cli/bench/machine.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
-import { formatText } from "../../../../cli/bench/report/formats.ts";
+import { formatText, toJsonReport } from "../../../../cli/bench/report/formats.ts";
 import * as systemFile from "../../../../src/io/process/system_file.ts";
 import { startProcess } from "../../../kit/processes/process.ts";
 import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
@@ -157,11 +157,11 @@ describe("a CPU quota", () => {
   ])(
     "compare says if a run with %s had another machine than an earlier release's",
     async (_, own, differs) => {
-      const { report } = measure({});
+      const report = toJsonReport(measure({}).report);
       const machine = { ...report.machine, usableCores: undefined, quotaCores: undefined };
       const [before, after] = [makeTempPath(), makeTempPath()];
       writeFileSync(before, JSON.stringify({ ...report, machine }));
-      writeFileSync(after, JSON.stringify(measure(own).report));
+      writeFileSync(after, JSON.stringify(toJsonReport(measure(own).report)));
       const { out } = await runInVirtualTime(`compare ${before} ${after}`);
       expect(out).toMatch(/^machine A +16 cores \(/m);
       expect(out.includes("measured on different machines")).toBe(differs);

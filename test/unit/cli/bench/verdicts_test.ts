@@ -2,7 +2,7 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import * as writes from "../../../../cli/bench/missing_writes.ts";
-import type { Report } from "../../../../cli/bench/report/report.ts";
+import type { JsonReport } from "../../../../cli/bench/report/formats.ts";
 import { findDifferences, readSavedRun } from "../../../../cli/bench/saved_run.ts";
 import * as target from "../../../../cli/lib/connect/which_server/target.ts";
 import * as control from "../../../../cli/lib/local_ensemble/control_client.ts";
@@ -215,7 +215,7 @@ describe("a run with faults", () => {
 
   test("--kill-leader kills the leader half way through, starts it again, and passes", async () => {
     const { code, out, commands } = await runWithFaults("--kill-leader --json");
-    const { faults }: Report = JSON.parse(out);
+    const { faults }: JsonReport = JSON.parse(out);
     expect([code, commands]).toEqual([0, ["kill 2", "start 2"]]);
     expect(faults!.events).toMatchObject([{
       fault: "--kill-leader",
@@ -233,7 +233,7 @@ describe("a run with faults", () => {
   });
 
   test("a run with --kill-leader has the same load as one that 0.10.5 saved", async () => {
-    const report: Report = JSON.parse((await runWithFaults("--kill-leader --json")).out);
+    const report: JsonReport = JSON.parse((await runWithFaults("--kill-leader --json")).out);
     const readBack = (json: object) => {
       const file = makeTempPath();
       writeFileSync(file, JSON.stringify(json));

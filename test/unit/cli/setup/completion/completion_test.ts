@@ -108,6 +108,13 @@ test.each([
   ["lock --try", "path"],
   ["lock /a --", "file"],
   ["server", "file"],
+  ["purge --keep", []],
+  ["purge logs", "file"],
+  ["server --four-letter-words", []],
+  ["server --data-dir", "file"],
+  ["undelete /a --to", "path"],
+  ["shell reconfig --file", "file"],
+  ["ensemble kill", []],
 ])("after zoon %s, Tab expects %j", async (line, expected) => {
   expect<unknown>((await read(line)).expected).toEqual(expected);
 });
