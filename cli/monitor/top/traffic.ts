@@ -2,9 +2,7 @@
 import { z } from "zod";
 import { saysNotInWhitelist } from "../../../src/admin/refusal_text.ts";
 import type { TrafficStatus } from "../../../src/admin/status_view.ts";
-import { zoonVersion } from "../../../src/admin/version.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { buildDate } from "../../../src/io/process/process_info.ts";
 import { sendFourLetterWord } from "../../lib/connect/four_letter_word.ts";
 import type { ServerEvidence } from "../../lib/status/server_evidence.ts";
 import { roundToTwoDecimals } from "../../lib/status/server_rates.ts";
@@ -37,9 +35,7 @@ export async function askForTraffic(
 ): Promise<ServerTraffic> {
   const release = report?.version.split("-zoon-").at(1);
   if (release === undefined) return [];
-  // A build from between two releases has the number of the earlier one.
-  const isThisBuild = release === zoonVersion && report?.built === buildDate;
-  if (!isThisBuild && !Bun.semver.satisfies(release, `>${lastReleaseWithoutTraf}`)) return "tooOld";
+  if (!Bun.semver.satisfies(release, `>${lastReleaseWithoutTraf}`)) return "tooOld";
   const answer = await sendFourLetterWord(address, "traf", timeoutMs);
   const text = answer.kind === "text" ? answer.text : "";
   if (saysNotInWhitelist(text, "traf")) return "refused";
