@@ -8,6 +8,8 @@ export interface ConfigProblem {
   readonly value?: string;
   /** The rule that was broken, and the remedy. The message prints it after the key and value. */
   readonly rule: string;
+  /** True if `where` is a file that does not exist. */
+  readonly isMissing?: true;
 }
 
 /** A server cannot start with this configuration. The message has a line for each mistake. */

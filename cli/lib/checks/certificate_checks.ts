@@ -107,8 +107,8 @@ class CertificateFindings {
       return read(logger, new ExpiryWarnings(logger, Date.now));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      for (const { where, rule } of error.problems) {
-        const first = rule.includes("ENOENT") && !isAbsolute(where)
+      for (const { where, rule, isMissing } of error.problems) {
+        const first = isMissing && !isAbsolute(where)
           ? "the path is relative, so run this command in the server's working directory. If you did, "
           : "";
         const advice = `${first}correct the file or that line; otherwise the server will not start`;

@@ -62,10 +62,14 @@ function read(path: string, key: string): Uint8Array {
     const reason = code === "EACCES"
       ? `permission denied for ${userName()}, the user that runs this server`
       : new DiskError(code, path, "read").reason;
-    throw makeFileError(path, key, `cannot be read: ${reason}`);
+    throw makeFileError(path, key, `cannot be read: ${reason}`, code === "ENOENT");
   }
 }
 
-export function makeFileError(path: string, key: string, rule: string): ConfigError {
-  return new ConfigError([{ where: path, rule: `the file set in ${key} ${rule}` }]);
+export function makeFileError(path: string, key: string, rule: string, isMissing = false): ConfigError {
+  return new ConfigError([{
+    where: path,
+    rule: `the file set in ${key} ${rule}`,
+    ...isMissing && { isMissing },
+  }]);
 }
