@@ -23,7 +23,7 @@ export interface Finding {
   /** True if waiting longer is useless: nothing listens there, the host does not exist, or TLS fails. */
   readonly isLasting: boolean;
   /** True if the host refuses connections to the port. */
-  readonly nothingListens?: true;
+  readonly nothingListens?: boolean;
 }
 
 /** Asks all servers of a valid connection string. Never rejects. */
@@ -69,7 +69,7 @@ async function diagnoseServer(address: ServerAddress): Promise<Finding> {
   const server = formatServer(address);
   const answer = await sendFourLetterWord(address, "srvr", askTimeoutMs);
   if (answer.kind === "problem" && answer.nothingListens) {
-    return { server, problem: answer.problem, isLasting: true, nothingListens: true };
+    return { server, problem: answer.problem, isLasting: true, nothingListens: answer.isRefused };
   }
   if (answer.kind === "text" && answer.text !== "") {
     return { server, problem: explainSrvrReply(answer.text), isLasting: false };

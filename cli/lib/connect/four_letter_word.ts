@@ -24,6 +24,8 @@ export type WordAnswer =
     readonly problem: string;
     /** True if nothing listens there, or the host does not exist: waiting longer is useless. */
     readonly nothingListens: boolean;
+    /** True if the host exists, and refuses the connection. */
+    readonly isRefused?: boolean;
     /** Set if the problem is that nothing came. */
     readonly silence?: Silence;
     /** True if the TLS handshake failed because one side refused the other. */
@@ -109,6 +111,7 @@ export function sendFourLetterWord(
         kind: "problem",
         problem,
         nothingListens: isRefused(error) || error.code === "ENOTFOUND",
+        isRefused: isRefused(error),
         silence: error.code === "ETIMEDOUT" ? "connect" : undefined,
         isTlsRefusal: isTlsRefusal(error),
         isDropped,

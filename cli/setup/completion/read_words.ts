@@ -76,7 +76,7 @@ function findOperandCompletions(command: CommandUnknownOpts, index: number): Exp
   const last = command.registeredArguments.at(-1);
   const argument = command.registeredArguments.at(index) ?? (last?.variadic ? last : undefined);
   if (argument === undefined) return [];
-  const { kind } = getArgumentRow(argument);
-  // The command line of another program may name files.
-  return kind === "data" ? "file" : findValueCompletions(kind, argument.argChoices);
+  const { kind, isOmittedFirst } = getArgumentRow(argument);
+  // The command line of another program may name files. So does the argument after an omitted one.
+  return kind === "data" || isOmittedFirst ? "file" : findValueCompletions(kind, argument.argChoices);
 }

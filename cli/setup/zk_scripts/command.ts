@@ -45,7 +45,7 @@ export function defineZkServerCommand() {
       }),
     )
     .addArgument(
-      argument("[zoo_cfg]", "text", "name of the file in the configuration directory, or a path", {
+      argument("[zoo_cfg]", "file", "name of the file in the configuration directory, or a path", {
         mayBeEmpty: true,
       }),
     )

@@ -62,7 +62,7 @@ export const setQuotaCommand = defineCommand({
     }
     const { client } = shell;
     if (await client.exists(path) === null) {
-      throw failure(`${path} does not exist.`, { kind: "no quota", code: "NONODE", path });
+      throw failure(`${path} does not exist.`, { code: "NONODE", path });
     }
     if (path === "/") throw wrongUsage(noRootQuota, "Path must not end with / character");
     await checkNoQuotaBelow(client, path, shell.signal);
@@ -100,7 +100,7 @@ export const listQuotaCommand = defineCommand({
       };
     } catch (error) {
       if (!(error instanceof NoNodeError)) throw error;
-      throw failure(`quota for ${path} does not exist.`, { code: "NONODE", path });
+      throw failure(`quota for ${path} does not exist.`, { kind: "no quota", code: "NONODE", path });
     }
   },
 });

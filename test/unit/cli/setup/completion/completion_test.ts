@@ -110,6 +110,7 @@ test.each([
   ["server", "file"],
   ["purge --keep", []],
   ["purge logs", "file"],
+  ["mirror --promote", "file"],
   ["server --four-letter-words", []],
   ["server --data-dir", "file"],
   ["undelete /a --to", "path"],
