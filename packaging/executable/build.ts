@@ -19,6 +19,7 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
+import { otherPages } from "../../cli/setup/guide/page_paths.ts";
 import manifest from "../../package.json";
 import { npmCommand } from "../../src/io/process/bun_runtime.ts";
 import { isMachO, isSignatureValid, signMachO } from "./sign_macho.ts";
@@ -71,6 +72,7 @@ const sources = [
   "recipes.ts",
   "src",
   "tsconfig.json",
+  ...otherPages.values(),
 ];
 
 /**

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { loadCommands } from "../../cli/command_table.ts";
 import { buildProgram } from "../../cli/lib/kit/command_line/program.ts";
 import { extractText, parsePage, selectBlocks } from "../../cli/setup/guide/markdown.ts";
+import { isMarkdown } from "../../cli/setup/guide/page_paths.ts";
 import { readManual } from "../../cli/setup/guide/read_pages.ts";
 import { commandTable } from "../../cli/shell/command_table.ts";
 import { findCommand } from "../../cli/shell/find_command.ts";
@@ -96,6 +97,8 @@ function checkHelp(words: readonly string[]): string | undefined {
   const [name, ...terms] = words[0] === "guide" ? words.slice(1) : words;
   if (name === undefined || !/^[a-z]/.test(name)) return undefined;
   if (!pages.has(name)) return `no page ${name}`;
+  // What follows the name of a file is a redirection.
+  if (!isMarkdown(name)) return undefined;
   const isFound = terms.length === 0 || selectBlocks(parsePage(pages.get(name)!), terms).length > 0;
   return isFound ? undefined : `no part of the page has ${terms.join(" ")}`;
 }
@@ -147,7 +150,7 @@ test("advice names only commands, flags and parts of the manual that exist", () 
     "packaging/debian/{zoo.cfg,postinst}",
     "conf/*",
     "{docs,examples}/**/*.md",
-    "{README,SECURITY}.md",
+    "{CHANGELOG,README,SECURITY}.md",
   ];
   const files = patterns.flatMap((pattern) => [...new Bun.Glob(pattern).scanSync(root)]);
   expect(files).toContain(join("packaging", "monitoring", "alerts.yml"));

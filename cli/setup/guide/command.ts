@@ -9,6 +9,7 @@ You can omit "guide" unless a command has the same name as the page.
 Examples:
   $ zoon help guide tutorial
   $ zoon help guide keys syncLimit
+  $ zoon help guide alerts.yml > alerts.yml
   $ zoon help environment`;
 
 const pageNames = listPages();

@@ -6,6 +6,7 @@ import { posix } from "node:path";
 import { type Paint, plain, type Style } from "../../lib/kit/text/style.ts";
 import { wrapCode, wrapIndented, wrapText } from "../../lib/kit/text/wrap_text.ts";
 import { type Content, type Element, extractText, listElements, listRows } from "./markdown.ts";
+import { findPage, locatePage } from "./page_paths.ts";
 
 export const guideCommand = "zoon help guide";
 
@@ -18,7 +19,7 @@ export class PageRenderer {
   readonly #page: string;
   readonly #paint: Paint;
 
-  /** @param page Name of the page, for links within it. */
+  /** @param page Name of the page, where its links start from. */
   constructor(page: string, paint: Paint) {
     this.#page = page;
     this.#paint = paint;
@@ -110,8 +111,10 @@ export class PageRenderer {
   #describeLink(href: string): string {
     if (/^\w+:/.test(href)) return href;
     const [file, anchor] = href.split("#");
-    if (file.includes("/")) return `in the sources: ${posix.join("docs/guide", file)}`;
-    const command = `${guideCommand} ${posix.basename(file, ".md") || this.#page}`;
+    const path = posix.join(locatePage(this.#page), "..", file);
+    const page = file === "" ? this.#page : findPage(path);
+    if (page === undefined) return `in the sources: ${path}`;
+    const command = `${guideCommand} ${page}`;
     return command.replaceAll(" ", fixedBlank) + (anchor === undefined ? "" : ` ${anchor}`);
   }
 

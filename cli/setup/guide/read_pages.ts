@@ -1,26 +1,27 @@
-/** Reads docs/guide. Imported as macros, these functions put their results into the executable. */
+/** Reads the manual. Imported as macros, these functions put their results into the executable. */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { locatePage, otherPages } from "./page_paths.ts";
 
-const docs = join(import.meta.dir, "../../../docs");
+const root = join(import.meta.dir, "../../..");
 
 /** @returns The names of the manual's pages, such as `tutorial`. */
 export function listPages(): string[] {
-  const files = readdirSync(join(docs, "guide")).filter((file) => file.endsWith(".md"));
-  return files.map((file) => basename(file, ".md")).sort();
+  const files = readdirSync(join(root, "docs/guide")).filter((file) => file.endsWith(".md"));
+  return [...files.map((file) => basename(file, ".md")), ...otherPages.keys()].sort();
 }
 
-/** The Markdown of the table of contents, and of each page by its name. */
+/** The text of the table of contents, and of each page by its name. */
 export interface Manual {
   readonly contents: string;
   readonly pages: Readonly<Record<string, string>>;
 }
 
 export function readManual(): Manual {
-  const read = (file: string) => readFileSync(join(docs, file), "utf8");
+  const read = (file: string) => readFileSync(join(root, file), "utf8");
   return {
-    contents: read("README.md"),
-    pages: Object.fromEntries(listPages().map((name) => [name, read(`guide/${name}.md`)])),
+    contents: read("docs/README.md"),
+    pages: Object.fromEntries(listPages().map((name) => [name, read(locatePage(name))])),
   };
 }
 

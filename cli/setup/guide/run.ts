@@ -1,15 +1,19 @@
+import { posix } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { fitText, getHelpWidth, wrapText } from "../../lib/kit/text/wrap_text.ts";
 import { extractText, listElements, listRows, parsePage, selectBlocks } from "./markdown.ts";
+import { findPage, isMarkdown } from "./page_paths.ts";
 import { guideCommand, PageRenderer } from "./page_renderer.ts";
 import type { Manual } from "./read_pages.ts";
 import { packManual } from "./read_pages.ts" with { type: "macro" };
 
 const json = Bun.gunzipSync(Uint8Array.fromBase64(packManual()));
 const { contents, pages }: Manual = JSON.parse(new TextDecoder().decode(json));
+
+const markdownPages = Object.keys(pages).filter(isMarkdown);
 
 /** Maximum text width, in columns. Longer lines are hard to read. */
 const widthMax = 110;
@@ -25,15 +29,16 @@ export async function runGuide(name: string | undefined, terms: readonly string[
 
 /** @returns The pages, in the groups of the table of contents. */
 export function renderContents(width: number, paint: Paint): string {
-  const start = Math.max(...Object.keys(pages).map((name) => name.length)) + 4;
+  const start = Math.max(...markdownPages.map((name) => name.length)) + 4;
   const blocks = parsePage(contents);
   const groups = blocks.flatMap((block, at) => {
     const rows = block.type === "table" ? listRows(block).slice(1) : [];
     const lines = rows.flatMap(([link, about]) => {
-      const name = /^guide\/(.*)\.md$/.exec(listElements(link)[0].props.href ?? "")?.[1];
+      const name = findPage(posix.join("docs", listElements(link)[0].props.href ?? ""));
       if (name === undefined) return [];
       const text = wrapText(extractText(about).trim(), width - start).join(`\n${" ".repeat(start)}`);
-      return `  ${paint("cyan", name.padEnd(start - 2))}${text}\n`;
+      const gap = name.length + 4 > start ? `\n${" ".repeat(start)}` : "";
+      return `  ${paint("cyan", name.padEnd(start - 2))}${gap}${text}\n`;
     });
     return lines.length === 0 ? [] : `${paint("bold", `${extractText(blocks[at - 1])}:`)}\n${lines.join("")}`;
   });
@@ -56,6 +61,10 @@ export function renderPage(name: string, terms: readonly string[], width: number
       `the manual has no page ${quoteForShell(name)}. "${guideCommand}" lists the pages${advice}`,
     );
   }
+  if (!isMarkdown(name)) {
+    if (terms.length > 0) throw wrongUsage(`${name} is a file, and is printed whole: leave out the terms`);
+    return pages[name];
+  }
   // A terminal cannot draw these diagrams, and the text around them says the same.
   const page = parsePage(pages[name]).filter(({ props }) => props.language !== "mermaid");
   const blocks = terms.length === 0 ? page : selectBlocks(page, terms);
@@ -67,7 +76,7 @@ export function renderPage(name: string, terms: readonly string[], width: number
 
 /** @returns A message suffix listing the commands for other pages that contain the terms; "" if none does. */
 function suggestOtherPages(terms: readonly string[]): string {
-  const calls = Object.keys(pages).filter((name) => selectBlocks(parsePage(pages[name]), terms).length > 0)
+  const calls = markdownPages.filter((name) => selectBlocks(parsePage(pages[name]), terms).length > 0)
     .map((name) => `\n  ${guideCommand} ${name} ${terms.map(quoteForShell).join(" ")}`);
   return calls.length === 0 ? "" : `. Found in:${calls.join("")}`;
 }

@@ -1,5 +1,9 @@
 /** The help and the manual that the executable carries. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "bun:test";
+import { isMarkdown, locatePage, otherPages } from "../../../cli/setup/guide/page_paths.ts";
+import { root } from "../../../packaging/repository.ts";
 import { startScript } from "../flag_rows.ts";
 import { zoonBinary } from "../../kit/processes/zoon.ts";
 import { TerminalRun } from "../../kit/processes/terminal.ts";
@@ -27,6 +31,17 @@ test("the executable prints a topic, and a part of a page", async () => {
   expect(await print("help", "environment")).toContain("\nZOON_HISTORY ");
   expect(await print("help", "guide", "bench", "--rate")).not.toStartWith("Usage");
 });
+
+test("the executable has the upgrade steps", async () => {
+  expect(await print("help", "guide", "changelog", "upgrade-steps")).toStartWith("Upgrade steps\n");
+});
+
+test.each([...otherPages.keys()].filter((name) => !isMarkdown(name)))(
+  "the executable prints %s byte for byte",
+  async (name) => {
+    expect(await print("help", "guide", name)).toBe(readFileSync(join(root, locatePage(name)), "utf8"));
+  },
+);
 
 test.each([
   ["sed s/^/paged:/", "paged:Exit codes"],

@@ -5,6 +5,7 @@ import { loadCommands, manualPages } from "../../../../../cli/command_table.ts";
 import { colored, plain } from "../../../../../cli/lib/kit/text/style.ts";
 import { toGuideArguments } from "../../../../../cli/setup/guide/command.ts";
 import { parsePage, selectBlocks } from "../../../../../cli/setup/guide/markdown.ts";
+import { isMarkdown, locatePage } from "../../../../../cli/setup/guide/page_paths.ts";
 import { PageRenderer } from "../../../../../cli/setup/guide/page_renderer.ts";
 import { listPages, readManual } from "../../../../../cli/setup/guide/read_pages.ts";
 import { renderContents, renderPage } from "../../../../../cli/setup/guide/run.ts";
@@ -86,7 +87,7 @@ a long title of a column: one
 
 describe("the manual", () => {
   test("lists each page once, the user's first", () => {
-    const listed = findAll(renderContents(80, plain), /^ {2}([a-z-]+) /gm);
+    const listed = findAll(renderContents(80, plain), /^ {2}([a-z]\S*)\s/gm);
     expect(listed.slice(0, 7)).toEqual([
       "install",
       "tutorial",
@@ -99,7 +100,7 @@ describe("the manual", () => {
     expect(listed.toSorted()).toEqual(listPages());
   });
 
-  test.each(listPages())("%s fits 80 columns, and its links open", (name) => {
+  test.each(listPages().filter(isMarkdown))("%s fits 80 columns, and its links open", (name) => {
     const text = renderPage(name, [], 80, plain);
     // A single word cannot be broken, nor can every line of code.
     const isWhole = (line: string) => /^ *\S+$|^ *\x1b\[36m[^\x1b]*\x1b\[39m$/.test(line);
@@ -110,6 +111,30 @@ describe("the manual", () => {
       const ids = parsePage(pages[page]).map(({ props }) => props.id);
       if (anchor !== undefined) expect(ids).toContain(anchor);
     }
+  });
+
+  test("shows a link to the changelog or to a file as a command, and links from the changelog too", () => {
+    const render = (name: string) => renderPage(name, [], 10_000, plain);
+    expect(render("operations")).toContain("(zoon help guide changelog upgrade-steps)");
+    expect(render("deploy")).toContain("(zoon help guide alerts.yml)");
+    expect(render("changelog")).toContain("(zoon help guide operations upgrade)");
+  });
+
+  test("sends its reader to the sources only for background, and for the library", () => {
+    const text = listPages().filter(isMarkdown).map((name) => renderPage(name, [], 10_000, plain)).join("");
+    const paths = findAll(text, /in the sources: ([^)]+)/g);
+    expect(paths).toContain("docs/performance.md");
+    expect(paths.filter((path) => !/^(?:docs|examples|test)\//.test(path))).toEqual([]);
+  });
+
+  test("has each file of the manifests for Kubernetes", () => {
+    const files = [...new Bun.Glob("packaging/kubernetes*/*.yaml").scanSync(root)];
+    expect(files.length).toBeGreaterThan(0);
+    expect(listPages().map((name) => join(locatePage(name)))).toEqual(expect.arrayContaining(files));
+  });
+
+  test("prints no part of a file, which somebody might install", () => {
+    expect(() => renderPage("alerts.yml", ["disk"], 80, plain)).toThrow("alerts.yml is a file");
   });
 
   test("says where else a word is, if a page or a word is missing", () => {
@@ -125,7 +150,7 @@ describe("the manual", () => {
   });
 
   test("has each page that a message names, and no message names a file of it", () => {
-    const named = [...findAll(sources, /help guide ([a-z][\w-]*)/g), ...Object.keys(manualPages)];
+    const named = [...findAll(sources, /help guide ([a-z](?:[\w./-]*\w)?)/g), ...Object.keys(manualPages)];
     expect(named).toContain("members");
     expect(named.filter((name) => !Object.hasOwn(pages, name))).toEqual([]);
     expect(sources.match(/docs\/[\w/-]+\.md/g)).toBeNull();
