@@ -65,8 +65,7 @@ export function renderPage(name: string, terms: readonly string[], width: number
     if (terms.length > 0) throw wrongUsage(`${name} is a file, and is printed whole: leave out the terms`);
     return pages[name];
   }
-  // A terminal cannot draw these diagrams, and the text around them says the same.
-  const page = parsePage(pages[name]).filter(({ props }) => props.language !== "mermaid");
+  const page = parsePage(pages[name]);
   const blocks = terms.length === 0 ? page : selectBlocks(page, terms);
   if (blocks.length === 0) {
     throw failure(`the page ${name} does not contain "${terms.join(" ")}"${suggestOtherPages(terms)}`);
