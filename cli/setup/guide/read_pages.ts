@@ -20,7 +20,7 @@ export interface Manual {
 export function readManual(): Manual {
   const read = (file: string) => readFileSync(join(root, file), "utf8");
   return {
-    contents: read("docs/README.md"),
+    contents: read(join("docs", "README.md")),
     pages: Object.fromEntries(listPages().map((name) => [name, read(locatePage(name))])),
   };
 }
