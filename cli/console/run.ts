@@ -21,7 +21,7 @@ import { checkAccessAndReadPassword } from "./flags.ts";
 import { findRefusal, tokenHeader } from "./guard.ts";
 import { routeFourLetterWordsToSocket } from "./own_words.ts";
 import { PageFiles } from "./page.ts";
-import { createFileFinder, findServers } from "./server_places.ts";
+import { createFileFinder, findServers } from "./find_servers.ts";
 import { openSites } from "./sites.ts";
 import { limits } from "../../src/base/limits.ts";
 import type { ConsoleFlags } from "./command.ts";

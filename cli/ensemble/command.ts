@@ -194,8 +194,7 @@ async function runControlCommand(
 ): Promise<void> {
   const { printAnswer } = await import("../lib/kit/servers_answer.ts");
   const orders = await import("../lib/local_ensemble/ensemble_orders.ts");
-  const ensemble = dataDir ??
-    await (await import("../lib/connect/which_server/target.ts")).chooseControlledEnsemble();
+  const ensemble = await (await import("../lib/connect/which_server/target.ts")).chooseEnsemble({ dataDir });
   process.exitCode = printAnswer(await order(orders, ensemble), json === true);
 }
 

@@ -1,8 +1,7 @@
 import type { Mutation } from "./mutation.ts";
 
-const dataRules = "cli/lib/server_data/look_back/data_rules.ts";
-const targetRules = "cli/lib/connect/which_server/target_rules.ts";
-const rulesTest = "test/unit/cli/lib/connect/target_rules_test.ts";
+const rule = "cli/lib/connect/which_server/target_rule.ts";
+const ruleTest = "test/unit/cli/lib/connect/target_rule_test.ts";
 
 /** The choice of a command's servers, ensemble and data. */
 export const targets: readonly Mutation[] = [
@@ -22,37 +21,37 @@ export const targets: readonly Mutation[] = [
   },
   {
     bug: "servers that cannot be checked are taken in silence",
-    file: dataRules,
-    from: 'if (answer === "yes") return',
-    to: 'if (answer !== "no") return',
-    noticedBy: [rulesTest],
+    file: rule,
+    from: 'if (use === "yes" && named',
+    to: 'if (use !== "no" && named',
+    noticedBy: [ruleTest],
   },
   {
     bug: "an ensemble's directory overrides ZOON_SERVER",
-    file: dataRules,
-    from: "(variable ?? servers) === servers ? take() : refuseBoth(servers)",
-    to: "take()",
-    noticedBy: [rulesTest],
+    file: rule,
+    from: "if (isStrict) return",
+    to: "if (ensemble === undefined) return",
+    noticedBy: [ruleTest],
   },
   {
     bug: "a running server's data counts as a copy",
-    file: dataRules,
-    from: "data.listed === undefined && !data.isInUse",
-    to: "data.listed === undefined",
-    noticedBy: [rulesTest],
+    file: rule,
+    from: "place.servers === undefined && !place.isRunning",
+    to: "place.servers === undefined",
+    noticedBy: [ruleTest],
   },
   {
     bug: "a zoo.cfg counts although its server has another port",
-    file: dataRules,
-    from: 'await data.isUsedBy(data.own) !== "no"',
+    file: "cli/lib/connect/which_server/place.ts",
+    from: 'await data.checkProcesses(data.own) !== "no"',
     to: "true",
-    noticedBy: [rulesTest],
+    noticedBy: [ruleTest],
   },
   {
     bug: "a fault goes to the ensemble on the default ports, whatever the servers are",
-    file: targetRules,
-    from: 'typeof other === "object" && other.owns(servers)',
-    to: 'typeof other === "object"',
-    noticedBy: [rulesTest],
+    file: rule,
+    from: 'await other?.isUsedBy(servers) === "yes" ? other : undefined',
+    to: "other",
+    noticedBy: [ruleTest],
   },
 ];

@@ -4,7 +4,8 @@ import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { findDefaultEnsemble, resolveOwnDirectory } from "../connect/which_server/default_ensemble.ts";
 import { CliError } from "../kit/errors.ts";
 import { ensembleDirWithoutFlag, formatDataDirFlag } from "../connect/which_server/default_directories.ts";
-import { ensembleHost, type FoundEnsemble, readEnsemble } from "../connect/which_server/running_ensemble.ts";
+import type { Place } from "../connect/which_server/place.ts";
+import { ensembleHost, readEnsemble } from "../connect/which_server/running_ensemble.ts";
 import { getProgramName } from "../kit/self.ts";
 import type { LocalServerView } from "../local_ensemble/server_view.ts";
 import { examineServer, type ServerEvidence } from "./server_evidence.ts";
@@ -19,9 +20,10 @@ export async function addLocalRemedy(
   const waiting = addresses.find((_, at) => parseWaiting(servers[at].figures) !== undefined);
   const isLocal = addresses.every(({ host }) => [ensembleHost, "localhost"].includes(host.toLowerCase()));
   if (!isLocal || (waiting === undefined && servers.some(({ isServing }) => isServing))) return servers;
+  const hosts = servers.map(({ server }) => server).join(",");
   for await (const ensemble of findEnsembles(waiting, timeoutMs)) {
-    if (!ensemble?.isRunning || !servers.every(({ server }) => ensemble.owns(server))) continue;
-    const localRemedy = formatLocalRemedy(ensemble.dataDir, await fetchServers(ensemble.dataDir, timeoutMs));
+    if (ensemble === undefined || await ensemble.isUsedBy(hosts) !== "yes") continue;
+    const localRemedy = formatLocalRemedy(ensemble.path, await fetchServers(ensemble.path, timeoutMs));
     return servers.map((server) => ({ ...server, localRemedy }));
   }
   return servers;
@@ -43,7 +45,7 @@ export function formatLocalRemedy(dataDir: string, servers: readonly LocalServer
 async function* findEnsembles(
   running: ServerAddress | undefined,
   timeoutMs: number,
-): AsyncGenerator<FoundEnsemble | undefined> {
+): AsyncGenerator<Place | undefined> {
   yield readEnsemble(ensembleDirWithoutFlag);
   // A server runs in its own folder of the ensemble's directory.
   const home = running && (await examineServer(running, timeoutMs, ["envi"])).environment?.get("user.dir");

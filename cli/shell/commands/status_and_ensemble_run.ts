@@ -1,5 +1,5 @@
 /** Implements the shell's `status` and `ensemble` commands. */
-import { chooseShellEnsemble } from "../../lib/connect/which_server/target.ts";
+import { chooseEnsemble } from "../../lib/connect/which_server/target.ts";
 import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
 import {
@@ -35,7 +35,7 @@ export async function runEnsembleAction(
   shell: Shell,
 ): Promise<Answer> {
   const [action, ...ids] = operands.map(({ text }) => text);
-  const dataDir = await chooseShellEnsemble(shell.session.servers, flags["data-dir"]);
+  const dataDir = await chooseEnsemble({ server: shell.session.servers, dataDir: flags["data-dir"] });
   if (action === "status") return await print(await showEnsemble(dataDir), isJson, shell);
   if (action === "down") return await print(await stopLocalEnsemble(dataDir), isJson, shell);
   const answer = await print(

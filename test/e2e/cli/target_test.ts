@@ -1,5 +1,5 @@
 /**
- * Shows that each command finds the facts for its target: `target_rules_test.ts` tries all combinations of
+ * Shows that each command finds the facts for its target: `target_rule_test.ts` tries all combinations of
  * them. Ensemble A runs on the default ports, and B elsewhere. Both are in a network of the test's own, where
  * those ports are free.
  */
@@ -200,10 +200,15 @@ describe.if(hasOwnNetwork)("with two ensembles", () => {
     );
     expect(await run("at now get /name")(way)).toBe("B");
     expect(await commands.both.undelete(way)).toBe("A");
-    expect(await commands.both["ensemble in the shell"](way)).toBe("refused");
+    expect(await commands.both["ensemble in the shell"](way)).toBe("A");
     expect((await zoon("ensemble kill 1", way)).err).toMatch(
       /^zoon: the ensemble in .\/zoon-ensemble is not running: ".+ ensemble" starts it\n$/,
     );
+  });
+
+  test("a fault goes to the ensemble of ZOON_SERVER, and not to that in the current directory", async () => {
+    expect(await commands.directory.ensemble({ cwd: besideB, env: { ZOON_SERVER: A } })).toBe("A");
+    expect(await commands.directory.ensemble({ cwd: besideA, env: { ZOON_SERVER: B } })).toBe("refused");
   });
 
   test("the variable for a stopped ensemble does not lead to another one on its ports", async () => {

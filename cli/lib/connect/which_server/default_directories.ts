@@ -1,4 +1,4 @@
-/** The directories of a local ensemble that no flag names. */
+/** The directories that no flag names. */
 import { resolve } from "node:path";
 import { quoteForShell } from "../../kit/text/shell_word.ts";
 
@@ -6,6 +6,9 @@ import { quoteForShell } from "../../kit/text/shell_word.ts";
 export const ensembleDirFromEnv = process.env.ZOON_ENSEMBLE_DIR || undefined;
 
 export const ensembleDirInCwd = "./zoon-ensemble";
+
+/** The data directory of a server without a zoo.cfg. */
+export const singleDataDir = "zoon-data";
 
 /** A command that starts an ensemble, or deletes its data, uses only this directory or that of its flag. */
 export const ensembleDirWithoutFlag = ensembleDirFromEnv ?? ensembleDirInCwd;

@@ -9,7 +9,8 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { connectLauncher, launcherSocketName, readLine, toSocketAddress } from "./launcher_socket.ts";
-import { type FoundEnsemble, readEnsemble } from "./running_ensemble.ts";
+import type { Place } from "./place.ts";
+import { readEnsemble } from "./running_ensemble.ts";
 import { awaitWithTimeout } from "../../kit/within.ts";
 
 /** A launcher that was suspended by Ctrl-Z never answers. */
@@ -38,7 +39,7 @@ export function announceDefaultEnsemble(dataDir: string, onError: (error: Error)
 }
 
 /** @returns This user's ensemble on the default ports; undefined if none runs. */
-export async function findDefaultEnsemble(): Promise<FoundEnsemble | "silent" | undefined> {
+export async function findDefaultEnsemble(): Promise<Place | "silent" | undefined> {
   const socket = await connectLauncher(address);
   if (typeof socket === "string") return socket === "silent" ? socket : undefined;
   const line = await awaitWithTimeout(readLine(socket), answerMaxMs);
@@ -46,7 +47,7 @@ export async function findDefaultEnsemble(): Promise<FoundEnsemble | "silent" | 
   if (line === undefined) return "silent";
   const dataDir = line === null ? undefined : resolveOwnDirectory(line);
   const ensemble = dataDir === undefined ? undefined : await readEnsemble(dataDir);
-  return ensemble?.isRunning && ensemble.owns("localhost:2181") ? ensemble : undefined;
+  return await ensemble?.isUsedBy("localhost:2181") === "yes" ? ensemble : undefined;
 }
 
 /**

@@ -9,6 +9,7 @@ import { isProcessRunning } from "../../../../src/io/process/is_running.ts";
 import { readSystemFile } from "../../../../src/io/process/system_file.ts";
 import { readConnectionString } from "../server_addresses.ts";
 import { connectLauncher, launcherSocketName, toSocketAddress } from "./launcher_socket.ts";
+import type { Place } from "./place.ts";
 
 export const layoutName = "ensemble.json";
 export const launcherPidName = "zoon.pid";
@@ -16,31 +17,21 @@ export const launcherPidName = "zoon.pid";
 /** The address on which the servers of a local ensemble listen. Other machines cannot connect to it. */
 export const ensembleHost = "127.0.0.1";
 
-export interface FoundEnsemble {
-  readonly dataDir: string;
-  /** The connection string; empty if this user may not read the ensemble's files. */
-  readonly servers: string;
-  readonly ports: readonly number[];
-  readonly isRunning: boolean;
-  /** Why the ensemble cannot be used, if it does not count as running. */
-  readonly problem: string;
-  /** True if all these servers belong to this ensemble. @throws {CliError} If the string is malformed. */
-  owns(servers: string): boolean;
-}
-
 /** @returns Undefined if the directory holds no ensemble. */
-export async function readEnsemble(dataDir: string): Promise<FoundEnsemble | undefined> {
+export async function readEnsemble(dataDir: string): Promise<Place | undefined> {
   const ports = readClientPorts(dataDir);
   if (ports === undefined) return undefined;
   const isOwn = ({ host, port }: ServerAddress) =>
     [ensembleHost, "localhost", "0.0.0.0"].includes(host.toLowerCase()) && ports.includes(port);
+  const lists = (servers: string) => Promise.resolve(readConnectionString(servers).servers.every(isOwn));
+  const isRunning = ports.length > 0 && await isLauncherRunning(dataDir);
   return {
-    dataDir,
-    ports,
-    servers: ports.map((port) => `${ensembleHost}:${port}`).join(","),
-    isRunning: ports.length > 0 && await isLauncherRunning(dataDir),
-    problem: `the ensemble in ${dataDir} ${ports.length > 0 ? "is not running" : "belongs to another user"}`,
-    owns: (servers) => readConnectionString(servers).servers.every(isOwn),
+    path: dataDir,
+    ensemble: dataDir,
+    servers: ports.map((port) => `${ensembleHost}:${port}`).join(",") || undefined,
+    isRunning,
+    lists,
+    isUsedBy: async (servers) => isRunning && await lists(servers) ? "yes" : "no",
   };
 }
 

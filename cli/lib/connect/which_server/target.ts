@@ -1,13 +1,13 @@
-/** Finds the facts for `target_rules.ts`, and carries out what it decides. */
+/** Finds the facts for `target_rule.ts`, and carries out what it decides. */
 import { existsSync } from "node:fs";
 import { findInstalledZooCfg } from "./installed_config.ts";
 import { isTerminal } from "../../../../src/io/process/is_terminal.ts";
 import { ensembleDirFromEnv, ensembleDirWithoutFlag } from "./default_directories.ts";
 import { writeErr } from "../../kit/output.ts";
-import * as rules from "./target_rules.ts";
+import { decideTarget, type Facts, type Need, type Target, type TargetNames } from "./target_rule.ts";
 
 /** Modules are imported lazily, since a command with `-s` needs none of them. */
-export const facts: rules.Facts = {
+export const facts: Facts = {
   variables: { server: process.env.ZOON_SERVER?.trim() || undefined, dataDir: ensembleDirFromEnv },
   isVerbose: isTerminal(2),
   exists: existsSync,
@@ -17,34 +17,47 @@ export const facts: rules.Facts = {
       : undefined;
   },
   findDefaultEnsemble: async () => await (await import("./default_ensemble.ts")).findDefaultEnsemble(),
-  async isAnyPortUsed(ports) {
+  async isAnyPortUsed(servers) {
     const { isPortFree } = await import("../../../../src/local_ensemble/free_port.ts");
-    return (await Promise.all(ports.map((port) => isPortFree(port)))).includes(false);
+    const addresses = (await import("../server_addresses.ts")).readConnectionString(servers).servers;
+    return (await Promise.all(addresses.map(({ port }) => isPortFree(port)))).includes(false);
   },
+  findInstalledZooCfg,
   findUsualServers: () => findInstalledServer("127.0.0.1"),
 };
 
-export const findNamedServers = (flag?: string) => rules.pickNamedServers(flag, facts);
-
-export async function chooseServers(flag?: string, changes?: Partial<rules.Facts>): Promise<string> {
-  return (await follow(rules.decideServers({ server: flag }, { ...facts, ...changes }))).servers;
+/** @param flag The value of `-s`. @returns Undefined if the user names no servers. */
+export function findNamedServers(flag?: string) {
+  const servers = flag ?? facts.variables.server;
+  return servers === undefined
+    ? undefined
+    : { servers, source: flag === undefined ? "variable" : "flag" } as const;
 }
 
-export const chooseTarget = (flags: rules.TargetNames) => follow(rules.decideTarget(flags, facts));
-
-export async function chooseControlledEnsemble(): Promise<string> {
-  return (await follow(rules.decideControlledEnsemble(facts))).ensemble;
+/** For a command that only opens a session. */
+export async function chooseServers(flag?: string, changes?: Partial<Facts>): Promise<string> {
+  return (await followRule({ session: true }, { server: flag }, changes)).servers!;
 }
 
-export async function chooseShellEnsemble(servers: string, dataDir: string | undefined): Promise<string> {
-  return (await follow(rules.decideShellEnsemble(servers, dataDir, facts))).ensemble;
+/** For a command that opens a session, and can do more with the local ensemble of its servers. */
+export async function chooseTarget(flags: TargetNames): Promise<{ servers: string; ensemble?: string }> {
+  const { servers, path } = await followRule({ session: true, place: "ensemble" }, flags);
+  return { servers: servers!, ensemble: path };
 }
 
-/** Prints the notices of a decision. @returns Its choice. @throws {CliError} Its refusal. */
-export async function follow<Choice extends object>(
-  deciding: Promise<rules.Decision<Choice>>,
-): Promise<Choice> {
-  const decision = await deciding;
+/**
+ * For `ensemble kill` and its like. If the fault went to other servers than the named ones, a test of a
+ * failover would pass without a failover.
+ *
+ * @param flags In a shell, `server` is the servers of its session.
+ */
+export async function chooseEnsemble(flags: TargetNames): Promise<string> {
+  return (await followRule({ session: false, place: "ensemble" }, flags)).path!;
+}
+
+/** Decides, and prints the notices. @throws {CliError} The refusal. */
+export async function followRule(need: Need, flags: TargetNames, changes?: Partial<Facts>): Promise<Target> {
+  const decision = await decideTarget(need, flags, { ...facts, ...changes });
   for (const notice of decision.notices) {
     if (typeof notice === "string") writeErr(`zoon: ${notice}\n`);
     else printEnsembleNotice(notice.ensemble, notice.reason);

@@ -1,4 +1,4 @@
-/** Finds the facts for `data_rules.ts`, and carries out what it decides. */
+/** Reads a data directory or a zoo.cfg as a place, for the commands that need data. */
 import { existsSync, globSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isOwnAddress } from "../../../../src/io/network/address.ts";
@@ -8,16 +8,13 @@ import { isWildcard } from "../../../../src/quorum/membership.ts";
 import { getClientTls } from "../../connect/client_tls.ts";
 import { readInstalledAddresses } from "../../connect/which_server/installed_addresses.ts";
 import { lookUpSrv, readConnectionString } from "../../connect/server_addresses.ts";
-import { facts, follow } from "../../connect/which_server/target.ts";
-import type { TargetNames } from "../../connect/which_server/target_rules.ts";
-import { findInstalledZooCfg } from "../../connect/which_server/installed_config.ts";
+import { facts, followRule } from "../../connect/which_server/target.ts";
+import { decideTarget, type TargetNames } from "../../connect/which_server/target_rule.ts";
+import { judgeUse, type Place, type ServerData } from "../../connect/which_server/place.ts";
 import { canSeeSockets, findListener } from "../../kit/process/port_owner.ts";
 import { layoutName } from "../../connect/which_server/running_ensemble.ts";
-import { type Data, type DataFacts, decideData, decideTargetData } from "./data_rules.ts";
 import { findDataUser, findRunningServerPid, isLockedHere } from "../data_user.ts";
 import { findStorage, isMember, noDataError } from "../server_storage.ts";
-
-const dataFacts: DataFacts = { ...facts, installedZooCfg: findInstalledZooCfg(), readData };
 
 /**
  * For a command that opens no session.
@@ -26,7 +23,8 @@ const dataFacts: DataFacts = { ...facts, installedZooCfg: findInstalledZooCfg(),
  * @throws {CliError} `ZOON_SERVER` names servers whose data is not here.
  */
 export async function chooseData(named: string | undefined): Promise<string> {
-  return chooseMemberDataDir(named ?? (await follow(decideData(dataFacts))).path);
+  const { path } = await followRule({ session: false, place: "data" }, { dataDir: named }, { readData });
+  return chooseMemberDataDir(path!);
 }
 
 /**
@@ -36,14 +34,14 @@ export async function chooseData(named: string | undefined): Promise<string> {
  * @throws {CliError} If one of the two cannot be found, or they do not belong together.
  */
 export async function chooseTargetData(flags: TargetNames): Promise<{ servers: string; dataDir: string }> {
-  const { servers, path } = await follow(decideTargetData(flags, dataFacts));
-  return { servers, dataDir: chooseMemberDataDir(path) };
+  const { servers, path } = await followRule({ session: true, place: "data" }, flags, { readData });
+  return { servers: servers!, dataDir: chooseMemberDataDir(path!) };
 }
 
 /** @returns The absolute path that `undelete -s SERVERS` would read here; undefined if it would find none. */
 export async function findDataOfServers(server: string): Promise<string | undefined> {
-  const decision = await decideTargetData({ server }, dataFacts);
-  return "refusal" in decision ? undefined : resolve(decision.path);
+  const decision = await decideTarget({ session: true, place: "data" }, { server }, { ...facts, readData });
+  return "refusal" in decision ? undefined : resolve(decision.path!);
 }
 
 /** @returns The path itself, or for a local ensemble the data directory of the server that wrote last. */
@@ -54,7 +52,7 @@ export function chooseMemberDataDir(path: string): string {
   return newest === undefined ? join(path, "1", "data") : dirname(dirname(newest));
 }
 
-function readData(named: string): Data {
+function readData(named: string): Place {
   const path = chooseMemberDataDir(named);
   const files = findStorage(path);
   if (!existsSync(path)) throw noDataError(path, files.config);
@@ -67,19 +65,20 @@ function readData(named: string): Data {
   const user = findDataUser(files.dirs, "write");
   // In a copy of a running server's directory, the lock file names that server.
   const pid = findRunningServerPid(dataDir) ?? user?.pid;
-  return {
+  const data: ServerData = {
+    path: named,
     ensemble: above !== undefined && existsSync(join(above, layoutName)) ? above : undefined,
-    listed: addresses?.all,
+    servers: addresses?.all,
     own: addresses?.own,
     isMember: isMember(files),
-    isInUse: user !== undefined || isLockedHere(dataDir),
+    isRunning: user !== undefined || isLockedHere(dataDir),
     async lists(servers) {
       const [asked, ...listed] = await Promise.all([servers, plain?.all, secure?.all].map(findListeners));
       return asked.some((one) =>
         listed.flat().some(({ host, port }) => host === one.host && port === one.port)
       );
     },
-    async isUsedBy(servers) {
+    async checkProcesses(servers) {
       const local = (await findListeners(servers)).filter(({ isLocal }) => isLocal);
       const owners = local.flatMap((listener) => listener.pid ?? []);
       // With --workers, the server's child processes own the port.
@@ -88,6 +87,7 @@ function readData(named: string): Data {
       return isSeen ? "no" : "unknown";
     },
   };
+  return { ...data, isUsedBy: (servers) => judgeUse(data, servers) };
 }
 
 /** @returns Where the servers listen. Two names of this machine that reach one socket give the same host. */

@@ -19,5 +19,5 @@ test.each([
     join(dataDir, layoutName),
     JSON.stringify({ nodes: [{ clientPort: 3181 }, { clientPort: 3182 }] }),
   );
-  expect((await readEnsemble(dataDir))!.owns(servers)).toBe(isOwned);
+  expect(await (await readEnsemble(dataDir))!.lists(servers)).toBe(isOwned);
 });

@@ -22,7 +22,7 @@ export async function findServers(
   // The page identifies a local ensemble's servers by address, so proxy addresses would not match.
   return {
     hosts: servers,
-    ensembleDir: ensemble?.isRunning && ensemble.owns(servers) ? ensemble.dataDir : null,
+    ensembleDir: await ensemble?.isUsedBy(servers) === "yes" ? ensemble!.path : null,
   };
 }
 
