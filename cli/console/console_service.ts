@@ -23,7 +23,7 @@ import { readRows } from "./tree_rows.ts";
 import { preview, write, type WriteContext, writeRequest, znodePath } from "./write_requests.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { readDetails } from "./znode_details.ts";
-import { listDeletedZnodes, type LogPlace, readHistory } from "./znode_history.ts";
+import { listDeletedZnodes, type LogSource, readHistory } from "./znode_history.ts";
 
 /** How long the outcome of a write is kept for a browser that sends the write again. */
 const outcomeKeptMs = 60_000;
@@ -187,7 +187,7 @@ export class ConsoleService {
     return await readWatchers(ensemble.addresses, ask, serverPath, hex(client.sessionId));
   }
 
-  async #locateLogs(): Promise<LogPlace> {
+  async #locateLogs(): Promise<LogSource> {
     const { target: { chroot }, findFiles, session } = this.#options;
     const files = await findFiles?.();
     if (files) return { files, chroot, mayRead: await session.readRights() };

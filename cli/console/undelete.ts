@@ -13,7 +13,7 @@ import {
   withParents,
 } from "../lib/subtrees/plans/restore_subtree.ts";
 import { readDeletedSubtree } from "./deleted_subtree.ts";
-import type { LogPlace } from "./znode_history.ts";
+import type { LogSource } from "./znode_history.ts";
 
 /**
  * Plans the restore of a subtree and its missing parents. Znodes that already exist are left unchanged.
@@ -22,7 +22,7 @@ import type { LogPlace } from "./znode_history.ts";
  */
 export async function planUndelete(
   client: ZooKeeper,
-  { files, chroot, mayRead }: LogPlace,
+  { files, chroot, mayRead }: LogSource,
   { path, at }: { readonly path: string; readonly at?: number },
   signal: AbortSignal,
 ): Promise<Plan> {

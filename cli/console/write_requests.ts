@@ -28,7 +28,7 @@ import { type DryRun, WriteError } from "./dry_run.ts";
 import type { Preview, Written, ZnodeVersion } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
 import { planUndelete } from "./undelete.ts";
-import type { LogPlace } from "./znode_history.ts";
+import type { LogSource } from "./znode_history.ts";
 import { checkDataSize } from "../lib/connect/large_requests.ts";
 import { applyRestore } from "../lib/subtrees/plans/restore_subtree.ts";
 
@@ -70,7 +70,7 @@ export interface WriteContext {
   readonly client: ZooKeeper;
   readonly signal: AbortSignal;
   /** Finds the logs from which deleted znodes come back. */
-  findLogs(): Promise<LogPlace>;
+  findLogs(): Promise<LogSource>;
   readRights(): Promise<PastRights>;
 }
 

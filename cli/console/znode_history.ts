@@ -25,7 +25,7 @@ export interface ServerFiles {
 }
 
 /** The location of the logs, and this session's path prefix in them. */
-export interface LogPlace {
+export interface LogSource {
   readonly files: ServerFiles;
   /** Prefix of all paths; "" for none. */
   readonly chroot: string;
@@ -34,15 +34,15 @@ export interface LogPlace {
 }
 
 /** @throws {ZkError} If the znode's current ACL forbids reading. */
-export async function readHistory(client: ZooKeeper, place: LogPlace, path: string): Promise<HistoryReply> {
+export async function readHistory(client: ZooKeeper, source: LogSource, path: string): Promise<HistoryReply> {
   const isThere = await checkReadPermission(client, path);
   const changes: { readonly entry: HistoryEntry; readonly isReadable: boolean | undefined }[] = [];
   let count = 0;
   /** Undefined until the logs contain an ACL: they may begin after the znode was created. */
   let isReadable: boolean | undefined;
-  const note = await searchLogs(place.files.logs, withChroot(place.chroot, path), [], (change) => {
+  const note = await searchLogs(source.files.logs, withChroot(source.chroot, path), [], (change) => {
     count++;
-    if (change.acl !== undefined) isReadable = place.mayRead(change.acl);
+    if (change.acl !== undefined) isReadable = source.mayRead(change.acl);
     changes.push({ entry: toHistoryEntry(change), isReadable });
     if (changes.length > changesMax) changes.shift();
   });
@@ -84,15 +84,15 @@ async function checkReadPermission(client: ZooKeeper, path: string): Promise<boo
  */
 export async function listDeletedZnodes(
   client: ZooKeeper,
-  place: LogPlace,
+  source: LogSource,
   path: string,
 ): Promise<DeletedReply> {
   await checkReadPermission(client, path);
   const deleted = new Map<string, DeletedZnode>();
   const ephemeral = new Set<string>();
-  const names = new NameRights(path, place.mayRead);
-  const note = await searchLogs(place.files.logs, withChroot(place.chroot, path), ["--below"], (change) => {
-    const own = change.path.slice(place.chroot.length) || "/";
+  const names = new NameRights(path, source.mayRead);
+  const note = await searchLogs(source.files.logs, withChroot(source.chroot, path), ["--below"], (change) => {
+    const own = change.path.slice(source.chroot.length) || "/";
     const isVisible = names.applyChange(own, change);
     if (own === path) return;
     deleted.delete(own);

@@ -16,7 +16,7 @@ import { getAllChildrenNumberCommand } from "./commands/get_all_children_number.
 import { helpCommand, quitCommand } from "./commands/help.ts";
 import { historyCommand, redoCommand } from "./commands/history.ts";
 import { lsCommand } from "./commands/ls.ts";
-import { cdCommand, clearCommand, pwdCommand } from "./commands/place.ts";
+import { cdCommand, clearCommand, pwdCommand } from "./commands/cd_pwd_clear.ts";
 import { delQuotaCommand, listQuotaCommand, setQuotaCommand } from "./commands/quota.ts";
 import {
   beginCommand,

@@ -28,7 +28,7 @@ export function findExpectedWord(
   if (isFlag) return listFlagNames(command).map((word) => ({ word, about: findFlag(command, word)!.about }));
   const { kind = [], name = "" } = operandAt(command, operands) ?? {};
   if (kind === "command") return names;
-  if (kind === "path" || kind === "place") return "path";
+  if (kind === "path" || kind === "cdPath") return "path";
   if (typeof kind === "object") return offerWords(kind);
   return /file|dir/.test(name) ? "file" : [];
 }

@@ -8,7 +8,7 @@ import {
 import { parseAcl } from "../lib/kit/text/acl_text.ts";
 import { invalidAclError } from "./commands/acl_operand.ts";
 import { decodeBase64 } from "./operands.ts";
-import { findPathWarnings, refuseEmptyVariable, resolvePath } from "./place.ts";
+import { findPathWarnings, refuseEmptyVariable, resolvePath } from "./resolve_path.ts";
 import { quoteWord } from "./quoting.ts";
 import { findWordMistake, isJson, listMeanings, type WordRole } from "./script/word_mistakes.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
@@ -34,7 +34,7 @@ export interface CallContext {
   /** True if the shell itself was started with `--json`. */
   readonly json?: boolean;
   /** The base for relative paths; absent if relative paths are not allowed. */
-  readonly place?: string | null;
+  readonly currentZnode?: string | null;
   /** True if the words come from a line, which may end in a comment. */
   readonly isLine?: boolean;
   /** True if a later line may read the Stat of the result from a variable. */
@@ -129,16 +129,16 @@ export function withFileData({ flags, operands, json, withStat, pending }: Call,
 export function listAbsoluteWords(
   command: ShellCommand,
   words: readonly Word[],
-  place: string | null,
+  currentZnode: string | null,
 ): string[] {
-  const { call } = parseCall(command, words, { place });
+  const { call } = parseCall(command, words, { currentZnode });
   const { operands } = separateFlagsAndOperands(command, words, {});
   const texts = words.map((word) => {
     const at = operands.indexOf(word);
     return at >= 0 && operandAt(command, at)?.kind === "path" ? call.text(at) : word.text;
   });
-  const isHereOmitted = command.operands[operands.length]?.here === true && place !== null;
-  return isHereOmitted ? [...texts, place] : texts;
+  const isHereOmitted = command.operands[operands.length]?.here === true && currentZnode !== null;
+  return isHereOmitted ? [...texts, currentZnode] : texts;
 }
 
 /** True if the last word belongs to a comment. */
@@ -416,14 +416,14 @@ function placeOperands(
   flags: Call["flags"],
   context: CallContext,
 ): Word[] {
-  const { place = null } = context;
+  const { currentZnode = null } = context;
   const operands = [...typed];
   const dataAt = command.operands.findIndex(({ kind }) => kind === "data");
   if (flags.file !== undefined && dataAt >= 0 && dataAt <= operands.length) {
     operands.splice(dataAt, 0, new Word(""));
   }
   const next = command.operands[operands.length];
-  if (next?.here === true && place !== null) operands.push(new Word(place));
+  if (next?.here === true && currentZnode !== null) operands.push(new Word(currentZnode));
   else if (next !== undefined && next.optional !== true) throw wrongUsage(formatUsageLine(command));
   const excess = operands.find((_, at) => operandAt(command, at) === undefined);
   if (excess === undefined) return operands;
@@ -551,7 +551,7 @@ export interface QuotingAdvice {
 /** A Tab that is read together with other keys is text. Without its completion, a path may name a parent. */
 function refuseTabAfterPath(command: ShellCommand, words: readonly Word[], operands: readonly Word[]): void {
   const paths = operands.filter((_, at) =>
-    ["path", "place"].includes(operandAt(command, at)!.kind as string)
+    ["path", "cdPath"].includes(operandAt(command, at)!.kind as string)
   );
   const isPath = (word: Word) => paths.includes(word) || /^(?:--[\w-]+=)?\//.test(word.text);
   if (!words.some((word) => word.source.hasTabAfter && isPath(word))) return;
@@ -602,7 +602,7 @@ function refuseMisreadWords(
 }
 
 function findRole({ kind, name }: OperandSpec): WordRole {
-  return kind === "path" || kind === "place" || kind === "servers"
+  return kind === "path" || kind === "cdPath" || kind === "servers"
     ? "path"
     : name === "file"
     ? name
@@ -611,10 +611,10 @@ function findRole({ kind, name }: OperandSpec): WordRole {
 
 /** Validates an operand. @returns The operand, made absolute if it is a path. */
 function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], context: CallContext): Word {
-  if (spec.kind === "place" || spec.kind === "servers") refuseEmptyVariable(word);
+  if (spec.kind === "cdPath" || spec.kind === "servers") refuseEmptyVariable(word);
   if (!word.isPending) spec.check?.(word);
   if (spec.kind !== "path") return word;
-  const path = resolvePath(word, context.place ?? null, flags.sequential === true);
+  const path = resolvePath(word, context.currentZnode ?? null, flags.sequential === true);
   return path === word.text ? word : new Word(path);
 }
 
@@ -622,12 +622,12 @@ function findOperandWarnings(
   command: ShellCommand,
   at: number,
   word: Word,
-  { isLine, place }: CallContext,
+  { isLine, currentZnode }: CallContext,
 ): string[] {
   const { kind, name, warning } = operandAt(command, at)!;
-  if (kind === "path") return findPathWarnings(word, place ?? null);
+  if (kind === "path") return findPathWarnings(word, currentZnode ?? null);
   // The operand of `cd` may lead out of the current znode, so do not warn about that.
-  if (kind === "place") return word.text === "/" ? [] : findPathWarnings(word, null);
+  if (kind === "cdPath") return word.text === "/" ? [] : findPathWarnings(word, null);
   if (kind === "data" || command.literal === true) return [];
   return [
     word.isPending ? undefined : warning?.(word),

@@ -36,7 +36,7 @@ export type OperandKind =
   /** The path of a znode. It may be relative to the current znode (`cd`). */
   | "path"
   /** A path that the command resolves itself. */
-  | "place"
+  | "cdPath"
   /** A connection string, which may end in a chroot. */
   | "servers"
   /** A znode's data. The flags `--file` and `--base64` apply to it, and it is never a comment. */
@@ -178,9 +178,9 @@ export interface Shell {
   /** Lines that were run, including the current one. */
   readonly history: LineHistory;
   /** The current znode. Null in a script before its first `cd`: all paths are then absolute. */
-  place: string | null;
+  currentZnode: string | null;
   /** The current znode before the last `cd`. */
-  formerPlace: string | null;
+  previousZnode: string | null;
   printWatches: boolean;
   /** Mode of addWatch calls without `-m`. */
   addWatchMode: AddWatchMode;

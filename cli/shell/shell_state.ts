@@ -30,7 +30,7 @@ import {
 } from "./watch_text.ts";
 import { checkDataSize, needsRaisedMaxBuffer } from "../lib/connect/large_requests.ts";
 import { showText } from "../lib/kit/text/show.ts";
-import { notAPattern } from "./place.ts";
+import { notAPattern } from "./resolve_path.ts";
 
 /** A long result is written in pieces of this number of characters. */
 const chunkChars = 64 * 1024;
@@ -66,8 +66,8 @@ export class ShellState implements Shell {
   readonly session: RunnerSession;
   readonly host: ShellHost;
   readonly history = new LineHistory();
-  place: string | null;
-  formerPlace: string | null = null;
+  currentZnode: string | null;
+  previousZnode: string | null = null;
   printWatches = true;
   addWatchMode: AddWatchMode = "persistentRecursive";
   isPipeline = false;
@@ -93,7 +93,7 @@ export class ShellState implements Shell {
     this.commands = commands;
     this.session = session;
     this.host = host;
-    this.place = this.isPrompt && !this.isZkCli ? "/" : null;
+    this.currentZnode = this.isPrompt && !this.isZkCli ? "/" : null;
   }
 
   get client(): ZooKeeper {
@@ -126,12 +126,12 @@ export class ShellState implements Shell {
   }
 
   /**
-   * With `--keep-going`, the lines after a failed `cd` or `connect` must not act at the old place or servers.
+   * With `--keep-going`, the lines after a failed `cd` or `connect` must not act at the old znode or servers.
    */
   onFailure({ name }: ShellCommand, { exitCode, json }: Failure): void {
     // Apache's servers close the connection after their reply to an unknown request.
     if (json.code === "UNIMPLEMENTED") this.onFault();
-    if (this.isScript && name === "cd") this.place = null;
+    if (this.isScript && name === "cd") this.currentZnode = null;
     if (this.isScript && name === "connect" && exitCode === ExitCode.usage) void this.session.close();
   }
 

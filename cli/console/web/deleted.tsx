@@ -1,5 +1,5 @@
 import type { DeletedReply } from "../messages.ts";
-import { toHref } from "./place.ts";
+import { toHref } from "./route.ts";
 import { escapeInvisible, formatDateTime, formatInteger, formatTimeAgo } from "./text.ts";
 import { useReply } from "./use_reply.ts";
 

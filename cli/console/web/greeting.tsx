@@ -4,7 +4,7 @@ import type { EnsembleView } from "../ensemble_messages.ts";
 import type { DeletedReply, RecentChange, RecipeView } from "../messages.ts";
 import { get } from "./api.ts";
 import { describeQuorum, summarizeEnsemble } from "./ensemble_state.ts";
-import { toHref } from "./place.ts";
+import { toHref } from "./route.ts";
 import { escapeInvisible, formatDuration, formatTimeAgo } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
 import { readWhileVisible } from "./while_visible.ts";

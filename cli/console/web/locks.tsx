@@ -1,6 +1,6 @@
 /** Shows locks, elections and services, with their holders, waiters and members, and when each joined. */
 import type { RecipeKind, RecipeMember, RecipeView } from "../messages.ts";
-import { toHref } from "./place.ts";
+import { toHref } from "./route.ts";
 import { Session } from "./session.tsx";
 import { escapeInvisible, formatInteger, formatTimeAgo } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";

@@ -9,7 +9,7 @@ import { Keys } from "./keys.tsx";
 import { hasLogin, logOut } from "./login.ts";
 import { LoginPage } from "./login_page.tsx";
 import { Locks } from "./locks.tsx";
-import { parsePlace, toHref, type View } from "./place.ts";
+import { parseRoute, toHref, type View } from "./route.ts";
 import { EnsemblePage } from "./ensemble_page.tsx";
 import { applyUpdate, nothingKnown, summarizeEnsemble } from "./ensemble_state.ts";
 import { escapeInvisible } from "./text.ts";
@@ -22,7 +22,7 @@ const views: readonly (readonly [View, string])[] = [
 ];
 
 function App() {
-  const [place, setPlace] = useState(parsePlace(location.hash));
+  const [route, setRoute] = useState(parseRoute(location.hash));
   const [hello, setHello] = useState<PageEvents["hello"] | null>(null);
   const [session, setSession] = useState<ConnectionView | null>(null);
   const [ensemble, setEnsemble] = useState<EnsembleView>(nothingKnown);
@@ -38,9 +38,9 @@ function App() {
 
   useEffect(() => {
     addEventListener("hashchange", () => {
-      const next = parsePlace(location.hash);
+      const next = parseRoute(location.hash);
       // The other views remember the selected znode, so that the user can return to it.
-      setPlace((before) => next.view === "tree" ? next : { ...next, path: before.path });
+      setRoute((before) => next.view === "tree" ? next : { ...next, path: before.path });
     });
     let last: PageEvents["hello"] | null = null;
     let wasLost = false;
@@ -76,7 +76,7 @@ function App() {
   }, []);
 
   const wasInTree = useRef(false);
-  wasInTree.current ||= place.view === "tree";
+  wasInTree.current ||= route.view === "tree";
   const abilities = hello ?? { mayWrite: false, hasHistory: false, isLocal: false };
   const summary = summarizeEnsemble(ensemble);
   const problem = findConnectionProblem(contact, reason, session);
@@ -90,8 +90,8 @@ function App() {
           {views.map(([view, name]) => (
             <a
               key={view}
-              href={view === "tree" ? toHref(place.path) : `#${view}`}
-              aria-current={place.view === view ? "page" : undefined}
+              href={view === "tree" ? toHref(route.path) : `#${view}`}
+              aria-current={route.view === view ? "page" : undefined}
             >
               {name}
             </a>
@@ -135,8 +135,8 @@ function App() {
         {/* Only hidden in other views: open znodes and begun changes stay. */}
         {wasInTree.current && (
           <TreePage
-            path={place.path}
-            isShown={place.view === "tree"}
+            path={route.path}
+            isShown={route.view === "tree"}
             abilities={abilities}
             treeChanges={treeChanges + returns}
             znodeChange={znodeChange}
@@ -144,8 +144,8 @@ function App() {
             ensemble={ensemble}
           />
         )}
-        {place.view === "servers" && <EnsemblePage ensemble={ensemble} abilities={abilities} />}
-        {place.view === "locks" && <Locks />}
+        {route.view === "servers" && <EnsemblePage ensemble={ensemble} abilities={abilities} />}
+        {route.view === "locks" && <Locks />}
       </main>
     </>
   );

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { SearchLine } from "../messages.ts";
 import { get, search } from "./api.ts";
-import { goTo } from "./place.ts";
+import { goTo } from "./route.ts";
 import { escapeInvisible, formatInteger } from "./text.ts";
 
 type Found = Extract<SearchLine, { kind: "found" }>;

@@ -4,7 +4,7 @@ import { childPath, parentPath } from "../../../src/protocol/path.ts";
 import type { RowsReply, RowsRequest, TreeRow } from "../messages.ts";
 import { listAncestorPaths } from "../../lib/subtrees/nested_paths.ts";
 import { get, isUnanswered, post } from "./api.ts";
-import { goTo, parsePlace } from "./place.ts";
+import { goTo, parseRoute } from "./route.ts";
 import { escapeInvisible, formatInteger } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
 import { readWhileVisible } from "./while_visible.ts";
@@ -204,7 +204,7 @@ export function Tree({ selected, isShown, changes, marks }: {
   const onKeyDown = (event: KeyboardEvent) => {
     const { from, rows } = latest.current;
     // Read the selection from the URL, since the page may not have re-rendered since the last key press.
-    const { path: current } = parsePlace(location.hash);
+    const { path: current } = parseRoute(location.hash);
     const at = rows.findIndex(({ path }) => path === current);
     const row = rows[at];
     const line = at < 0 ? Math.floor(topLine()) : from + at;

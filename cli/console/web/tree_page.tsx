@@ -4,7 +4,7 @@ import type { Written } from "../messages.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
 import { listDrafts } from "./changes/drafts.ts";
 import { Path } from "./path.tsx";
-import { toHref } from "./place.ts";
+import { toHref } from "./route.ts";
 import { Greeting } from "./greeting.tsx";
 import { Undo } from "./changes/undo.tsx";
 import { Search } from "./search.tsx";

@@ -11,7 +11,7 @@ import { buildDataViews, type DataForm, type ReadableData } from "./data_view.ts
 import { Deleted } from "./deleted.tsx";
 import { History } from "./history.tsx";
 import { LongText } from "./long_text.tsx";
-import { toHref } from "./place.ts";
+import { toHref } from "./route.ts";
 import { escapeInvisible } from "./text.ts";
 import { Waiting } from "./waiting.tsx";
 import { readWhileVisible } from "./while_visible.ts";

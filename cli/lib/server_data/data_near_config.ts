@@ -19,7 +19,7 @@ export function findDataNearConfig(
   for (const key of ["dataDir", "dataLogDir"] as const) {
     const path = storage[key];
     if (hasData(path)) continue;
-    const found = listPlacesNearConfig(configFile, path).find(hasData);
+    const found = listPathsNearConfig(configFile, path).find(hasData);
     if (found === undefined) continue;
     return {
       key,
@@ -31,7 +31,7 @@ export function findDataNearConfig(
   return undefined;
 }
 
-export function listPlacesNearConfig(configFile: string, path: string): string[] {
+export function listPathsNearConfig(configFile: string, path: string): string[] {
   return [".", ".."].map((up) => resolve(dirname(configFile), up, path));
 }
 

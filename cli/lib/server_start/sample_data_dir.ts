@@ -10,7 +10,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { escapeValue } from "../../../src/quorum/properties.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";
 import { replaceFile } from "../kit/files/replace_file.ts";
-import { listPlacesNearConfig } from "../server_data/data_near_config.ts";
+import { listPathsNearConfig } from "../server_data/data_near_config.ts";
 import { sampleName } from "../server_config/installation.ts";
 import { isSameDirectory } from "../server_config/same_directory.ts";
 
@@ -22,7 +22,7 @@ export function recordSampleDataDir(
   logger: Logger,
 ): void {
   if (configFile === undefined || basename(configFile) === sampleName || dataDir !== "./zoon-data") return;
-  if (listPlacesNearConfig(configFile, dataDir).some((place) => isSameDirectory(place, dataDir))) return;
+  if (listPathsNearConfig(configFile, dataDir).some((path) => isSameDirectory(path, dataDir))) return;
   const fields = { file: configFile, line: `dataDir=${escapeValue(resolve(dataDir))}` };
   try {
     const text = readFileSync(configFile, "latin1");

@@ -68,7 +68,7 @@ export const connectCommand = defineCommand({
 
 async function connect(call: Call, shell: Shell): Promise<void> {
   await shell.session.connect(call.operands.length === 0 ? null : call.text(0));
-  if (call.operands.length > 0 && shell.place !== null) shell.place = "/";
+  if (call.operands.length > 0 && shell.currentZnode !== null) shell.currentZnode = "/";
 }
 
 /** @see Apache's CloseCommand */

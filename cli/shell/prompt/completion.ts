@@ -1,6 +1,6 @@
 import { findExpectedWord } from "../expected_word.ts";
 import type { ShellCommand } from "../shell_command.ts";
-import { resolvePath } from "../place.ts";
+import { resolvePath } from "../resolve_path.ts";
 import { quoteWord } from "../quoting.ts";
 import { splitLine, Word } from "../words.ts";
 
@@ -22,13 +22,13 @@ export interface Completion {
  * the command's definition says.
  *
  * @param line The text before the cursor.
- * @param place Where relative paths begin; null if there are none.
+ * @param currentZnode Where relative paths begin; null if there are none.
  */
 export async function complete(
   line: string,
   commands: readonly ShellCommand[],
   listChildren: ListChildren,
-  place: string | null = null,
+  currentZnode: string | null = null,
 ): Promise<Completion> {
   const { words, openQuote, inWord } = splitLine(line);
   const current = inWord ? words[words.length - 1] : null;
@@ -65,8 +65,11 @@ export async function complete(
   }
   const isPath = expected === "path";
   // Also complete data that begins with a slash: it may be a path.
-  if (isPath ? typed.startsWith("/") || place !== null : expected !== "file" && typed.startsWith("/")) {
-    const list = async (parent: string) => await listChildren(resolvePath(new Word(parent || "."), place));
+  if (
+    isPath ? typed.startsWith("/") || currentZnode !== null : expected !== "file" && typed.startsWith("/")
+  ) {
+    const list = async (parent: string) =>
+      await listChildren(resolvePath(new Word(parent || "."), currentZnode));
     return offer(await completePath(typed, list).catch(() => []), quote);
   }
   // Nothing has been typed yet, and every path begins with a slash.

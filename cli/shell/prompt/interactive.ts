@@ -213,12 +213,13 @@ class Terminal implements ShellOutput {
   }
 
   /**
-   * @returns Apache's prompt, with the place unless that is the root, and a star while a transaction is open.
+   * @returns Apache's prompt, with the current znode unless that is the root, and a star while a transaction
+   *   is open.
    */
   #formatPrompt(): string {
     const { servers, stateName } = this.#session;
-    const { place, history } = this.#shell;
-    const where = place === null || place === "/" ? "" : ` ${showText(place)}`;
+    const { currentZnode, history } = this.#shell;
+    const where = currentZnode === null || currentZnode === "/" ? "" : ` ${showText(currentZnode)}`;
     const star = this.#runner.isInTransaction ? "*" : "";
     return `[zk: ${abbreviateServers(servers)}(${stateName})${where} ${history.length}]${star} `;
   }
@@ -231,7 +232,7 @@ class Terminal implements ShellOutput {
       isAnswered &&= children !== undefined;
       return children ?? [];
     };
-    const completion = await complete(line, commandTable, listChildren, this.#shell.place)
+    const completion = await complete(line, commandTable, listChildren, this.#shell.currentZnode)
       .catch(() => ({ hits: [], start: "", replaced: "" }));
     return isAnswered ? completion : null;
   }

@@ -1,7 +1,7 @@
 /**
  * The shell on which a script is checked. The same interpreter walks the script twice: first on this shell,
  * which has no server and writes nothing, then on the real one. So both agree on variables, transactions, the
- * place of `cd` and the history. A result that only a server can tell is a placeholder here.
+ * current znode and the history. A result that only a server can tell is a placeholder here.
  */
 import { accessSync, constants, statSync } from "node:fs";
 import { dirname, resolve, sep } from "node:path";
@@ -46,7 +46,7 @@ export class DryRunShell extends ShellState implements DryRun {
 
   /** Assumes that a failed `cd` went to the root, so that later relative paths are not reported too. */
   override onFailure({ name }: ShellCommand): void {
-    if (name === "cd") this.place ??= "/";
+    if (name === "cd") this.currentZnode ??= "/";
   }
 
   override commit(steps: readonly Step[]): Promise<Answer[]> {

@@ -185,10 +185,10 @@ export class Interpreter implements LineRunner {
   }
 
   #scope(isLine: boolean): Scope {
-    const { commands, place, host, isPrompt } = this.shell;
+    const { commands, currentZnode, host, isPrompt } = this.shell;
     return {
       commands,
-      place,
+      currentZnode,
       json: host.json,
       isLine,
       isPrompt,

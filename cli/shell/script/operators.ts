@@ -28,7 +28,7 @@ export function explainOperator(
   if (word === undefined || command === null || command.secret || words.some((each) => each.hasPassword)) {
     return null;
   }
-  const { place = null, isInTransaction } = scope;
+  const { currentZnode = null, isInTransaction } = scope;
   const isHidden = hidesData(command, words, scope);
   const { start, typed, unquoted } = word.source;
   const { 0: found, index } = operator.exec(unquoted)!;
@@ -49,7 +49,9 @@ export function explainOperator(
   }
   const before = readValid(line.slice(0, at));
   if (before === null) return null;
-  const rest = isHidden ? ["…", found, "…"] : [...formatArguments(before, place), line.slice(at).trimEnd()];
+  const rest = isHidden
+    ? ["…", found, "…"]
+    : [...formatArguments(before, currentZnode), line.slice(at).trimEnd()];
   // A single command has neither the checks of an open transaction nor the servers of a `connect`.
   const advice = /^[;&]+$/.test(found)
     ? "Put each command on a line of its own"
@@ -61,7 +63,7 @@ export function explainOperator(
 }
 
 /** Leaves out arguments that may be secret. */
-function formatArguments({ command, words }: Statement, place: string | null): string[] {
+function formatArguments({ command, words }: Statement, currentZnode: string | null): string[] {
   if (words.some(({ hasValue }) => hasValue)) return ["…"];
-  return listAbsoluteWords(command, words, place).map(quoteForShell);
+  return listAbsoluteWords(command, words, currentZnode).map(quoteForShell);
 }

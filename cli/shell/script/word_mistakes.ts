@@ -10,7 +10,7 @@
  * A word may have a million characters, so each pattern must take linear time.
  */
 import { findClosestWord } from "../../../src/base/nearest.ts";
-import { notAPattern } from "../place.ts";
+import { notAPattern } from "../resolve_path.ts";
 import {
   type Piece,
   quotePieces,

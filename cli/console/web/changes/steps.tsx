@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Preview } from "../../messages.ts";
 import { post } from "../api.ts";
-import { goTo } from "../place.ts";
+import { goTo } from "../route.ts";
 import { Waiting } from "../waiting.tsx";
 import type { Change, FormProps, ReadyChange } from "./change.ts";
 import { forgetDrafts, hasUnsavedInput } from "./drafts.ts";

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import type { Preview, Written } from "../../messages.ts";
 import { post } from "../api.ts";
 import { Path } from "../path.tsx";
-import { goTo } from "../place.ts";
+import { goTo } from "../route.ts";
 import { formatInteger } from "../text.ts";
 import { sendWrite } from "./send_write.ts";
 

@@ -77,7 +77,7 @@ async function serveLog(log: string) {
   });
   return {
     client,
-    place: { files: { logs: "", snapshots: "" }, chroot: "", mayRead: await readPastRights(client, {}) },
+    source: { files: { logs: "", snapshots: "" }, chroot: "", mayRead: await readPastRights(client, {}) },
     async [Symbol.asyncDispose]() {
       search.mockRestore();
       await client.close();
@@ -93,7 +93,7 @@ test.each([
   ["create /open closed, setData /open, setACL /open open, setData /open", ["3"]],
 ])("the history of %p shows the data %j", async (log, shown) => {
   await using server = await serveLog(log);
-  const { changes } = await readHistory(server.client, server.place, /\/\w+/.exec(log)![0]);
+  const { changes } = await readHistory(server.client, server.source, /\/\w+/.exec(log)![0]);
   expect(changes.flatMap(({ data }) => data ?? [])).toEqual(shown);
 });
 
@@ -111,7 +111,7 @@ test.each([
   ["delete /p/a, setACL / open, setACL /p open, create /p/a open, delete /p/a", ["/p/a"]],
 ])("after %p the names %j are shown as deleted", async (log, shown) => {
   await using server = await serveLog(log);
-  const { znodes } = await listDeletedZnodes(server.client, server.place, "/");
+  const { znodes } = await listDeletedZnodes(server.client, server.source, "/");
   expect(znodes.map(({ path }) => path)).toEqual(shown);
 });
 
@@ -119,7 +119,7 @@ test("a znode that may not be read now has no past either", async () => {
   await using server = await serveLog("create /closed open");
   const sync = spyOn(server.client, "sync");
   for (const read of [readHistory, listDeletedZnodes]) {
-    expect(await failure(read(server.client, server.place, "/closed"))).toBeInstanceOf(NoAuthError);
+    expect(await failure(read(server.client, server.source, "/closed"))).toBeInstanceOf(NoAuthError);
   }
   expect(sync).toHaveBeenCalledTimes(2);
 });
@@ -128,19 +128,19 @@ test("a subtree is put back only for a user who could read all of it", async () 
   await using server = await serveLog("");
   using read = spyOn(deletedSubtree, "readDeletedSubtree");
   read.mockResolvedValue({ subtree: [{ acl: acls.open }, { acl: acls.closed }] } as never);
-  const plan = planUndelete(server.client, server.place, { path: "/gone" }, new AbortController().signal);
+  const plan = planUndelete(server.client, server.source, { path: "/gone" }, new AbortController().signal);
   expect((await failure(plan)).message).toStartWith("You lack permission");
   read.mockResolvedValue({ subtree: [{ relativePath: "", data: null, acl: acls.open }] } as never);
-  expect(await planUndelete(server.client, server.place, { path: "/gone" }, new AbortController().signal))
+  expect(await planUndelete(server.client, server.source, { path: "/gone" }, new AbortController().signal))
     .toMatchObject({ changes: [{ action: "create" }] });
 });
 
 test("a fault is not taken for a lack of rights", async () => {
   await using server = await serveLog("delete /open/a");
-  const { client, place } = server;
+  const { client, source } = server;
   const fault = new Error("fault");
   spyOn(client, "whoAmI").mockRejectedValue(fault);
   expect(await failure(readPastRights(client, {}))).toBe(fault);
   spyOn(client, "getChildren").mockResolvedValueOnce([] as never).mockRejectedValue(fault);
-  expect(await failure(listDeletedZnodes(client, place, "/"))).toBe(fault);
+  expect(await failure(listDeletedZnodes(client, source, "/"))).toBe(fault);
 });

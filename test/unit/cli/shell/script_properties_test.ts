@@ -42,7 +42,7 @@ function forSeeds(check: (chance: Chance) => void): void {
 function read(
   line: string,
   values: Record<string, Uint8Array | string | null> = {},
-  place: string | null = null,
+  currentZnode: string | null = null,
 ) {
   const variables = new Variables();
   for (const [name, data] of Object.entries(values)) variables.set(name, { value: { data } });
@@ -50,7 +50,7 @@ function read(
     commands: commandTable,
     isLine: true,
     isInTransaction: false,
-    place,
+    currentZnode,
   });
 }
 

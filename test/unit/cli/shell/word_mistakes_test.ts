@@ -14,7 +14,13 @@ import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
 
 const given = new Map([["v", "1"]]);
-const scope = { commands: commandTable, isLine: true, isInTransaction: false, place: "/", names: ["v"] };
+const scope = {
+  commands: commandTable,
+  isLine: true,
+  isInTransaction: false,
+  currentZnode: "/",
+  names: ["v"],
+};
 const read = (line: string) => readLine(line, new Variables(given).lookup, scope)!;
 const splitRows = (text: TemplateStringsArray) =>
   text.raw[0].replaceAll("%", "`").replaceAll("@{", "${").trim().split("\n").map((row) =>

@@ -4,14 +4,14 @@
 
 export type View = "tree" | "servers" | "locks";
 
-export interface Place {
+export interface Route {
   readonly view: View;
   /** Path of the selected znode. */
   readonly path: string;
 }
 
 /** @returns The view and znode that a URL fragment selects; by default the root of the tree. */
-export function parsePlace(hash: string): Place {
+export function parseRoute(hash: string): Route {
   if (hash === "#servers" || hash === "#locks") return { view: hash.slice(1) as View, path: "/" };
   try {
     const path = decodeURIComponent(hash.slice(1));

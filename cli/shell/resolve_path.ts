@@ -9,27 +9,27 @@ import type { Use, Word } from "./words.ts";
  * `.`, `..` and a slash at the end are understood only where they were typed. In `deleteall app/$name`, a
  * name that is empty or `..` must be an error, not another znode.
  *
- * @param place Where relative paths begin; null if only absolute ones are allowed.
+ * @param currentZnode Where relative paths begin; null if only absolute ones are allowed.
  * @param sequential The server appends a number, so a slash at the end is meant.
  * @throws {CliError} The result is not a valid path.
  */
-export function resolvePath(word: Word, place: string | null, sequential = false): string {
+export function resolvePath(word: Word, currentZnode: string | null, sequential = false): string {
   refuseEmptyVariable(word);
   const { bare, hasValue, source } = word;
   // A variable whose value is not known yet may hold an absolute path.
   const mayBeAbsolute = source.uses[0]?.isFirst === true && source.uses[0].value.isPending === true;
   const text = mayBeAbsolute ? word.text.replace(/^\/?/, "/") : word.text;
-  if (place === null && word.hasPassword && !text.startsWith("/")) {
+  if (currentZnode === null && word.hasPassword && !text.startsWith("/")) {
     throw wrongUsage('A path begins with "/", and comes before the ACL', "Path must start with / character");
   }
-  if (place === null || text === "") return checkPath(text, sequential);
+  if (currentZnode === null || text === "") return checkPath(text, sequential);
   let rest = hasValue || sequential ? text : text.replace(/(?<=[^/])\/$/, "");
   if (rest.startsWith("/")) return checkPath(rest, sequential);
   const dots = hasValue ? /^(?:\.\.?\/)*/.exec(bare)![0] : /^(?:\.\.?(?:\/|$))*/.exec(rest)![0];
-  for (const part of dots.split("/")) if (part === "..") place = parentPath(place);
+  for (const part of dots.split("/")) if (part === "..") currentZnode = parentPath(currentZnode);
   rest = rest.slice(dots.length);
-  if (rest === "" && !(sequential && dots.endsWith("/"))) return place;
-  return checkPath(childPath(place, rest), sequential);
+  if (rest === "" && !(sequential && dots.endsWith("/"))) return currentZnode;
+  return checkPath(childPath(currentZnode, rest), sequential);
 }
 
 /** @throws {CliError} If a variable is empty, so that the path names another znode, such as the parent. */
@@ -43,23 +43,26 @@ export function refuseEmptyVariable({ emptyPart }: Word): void {
 export const notAPattern = "* in a path is part of the name, not a pattern";
 
 /** @returns A warning if a path may name a different znode than the user intended. */
-export function findPathWarnings({ text, source: { uses, unquoted } }: Word, place: string | null): string[] {
+export function findPathWarnings(
+  { text, source: { uses, unquoted } }: Word,
+  currentZnode: string | null,
+): string[] {
   const warnings = unquoted.includes("*")
     ? [`${notAPattern}; if this is intended, put the path in single quotes`]
     : [];
   for (const use of uses) {
-    const problem = use.value.isPath === true ? null : findValueProblem(use, text, place);
+    const problem = use.value.isPath === true ? null : findValueProblem(use, text, currentZnode);
     if (problem !== null) warnings.push(`$${use.name} ${problem}`);
   }
   return warnings;
 }
 
-function findValueProblem({ text, isFirst }: Use, path: string, place: string | null): string | null {
+function findValueProblem({ text, isFirst }: Use, path: string, currentZnode: string | null): string | null {
   if (text.trim() !== text) return "begins or ends with whitespace, which becomes part of the path";
   // A leading slash is fine: in `$base/x` and `/backup$path` the value is meant to be a path.
   if (text.indexOf("/") > 0) return "has a slash, so it adds more than one level to the path";
   if (path === "/") return "is /, so the path names the root";
-  const leavesPlace = isFirst && text.startsWith("/") && place !== null &&
-    !`${path}/`.startsWith(childPath(place, ""));
-  return leavesPlace ? "begins with a slash, so the path is not relative to the znode set by cd" : null;
+  const isOutside = isFirst && text.startsWith("/") && currentZnode !== null &&
+    !`${path}/`.startsWith(childPath(currentZnode, ""));
+  return isOutside ? "begins with a slash, so the path is not relative to the znode set by cd" : null;
 }

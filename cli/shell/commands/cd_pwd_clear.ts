@@ -1,6 +1,6 @@
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { noNodeError } from "../../lib/kit/error_text.ts";
-import { resolvePath } from "../place.ts";
+import { resolvePath } from "../resolve_path.ts";
 import { type Call, defineCommand, type Shell } from "../shell_command.ts";
 
 /** Not in Apache's shell. */
@@ -9,7 +9,7 @@ export const cdCommand = defineCommand({
   family: "shell",
   usage: "[path]",
   about: "Change the current znode, the base for relative paths",
-  operands: [{ name: "path", kind: "place", optional: true, check: (word) => resolvePath(word, "/") }],
+  operands: [{ name: "path", kind: "cdPath", optional: true, check: (word) => resolvePath(word, "/") }],
   details:
     "Without a path it goes to /, and with - back to the previous znode. In a script, paths are absolute until the first cd.",
   examples: ["cd /app", "cd ..", "cd -"],
@@ -22,19 +22,19 @@ export const cdCommand = defineCommand({
   },
 });
 
-function resolveTarget({ operands: [word] }: Call, { place, formerPlace }: Shell): string {
+function resolveTarget({ operands: [word] }: Call, { currentZnode, previousZnode }: Shell): string {
   const path = word === undefined
     ? "/"
     : word.bare === "-" && word.text === "-"
-    ? formerPlace
-    : resolvePath(word, place ?? "/");
+    ? previousZnode
+    : resolvePath(word, currentZnode ?? "/");
   if (path === null) throw wrongUsage("There is no previous znode to go back to");
   return path;
 }
 
 function goTo(path: string, shell: Shell): void {
-  shell.formerPlace = shell.place ?? "/";
-  shell.place = path;
+  shell.previousZnode = shell.currentZnode ?? "/";
+  shell.currentZnode = path;
 }
 
 /** Not in Apache's shell. */
@@ -47,7 +47,7 @@ export const pwdCommand = defineCommand({
   keeps: "text",
   inTransaction: "runs",
   run(_call, shell) {
-    const path = shell.place ?? "/";
+    const path = shell.currentZnode ?? "/";
     return { text: path, json: () => ({ path }), value: { data: path } };
   },
 });
