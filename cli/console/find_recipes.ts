@@ -1,7 +1,7 @@
 /** Finds the locks, elections, groups and services in a tree. */
 import { z } from "zod";
 import { NoAuthError, type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
-import { isReservedPath } from "../lib/kit/explain_refusal.ts";
+import { isReservedPath } from "../lib/kit/reserved_paths.ts";
 import type { ChildList } from "../lib/subtrees/child_list.ts";
 import type { Visited } from "../lib/subtrees/walk.ts";
 import type { RecentChange, RecipeKind, RecipeMember, RecipesReply, RecipeView } from "./messages.ts";

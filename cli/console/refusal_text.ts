@@ -4,7 +4,7 @@
 import { BadVersionError, ErrorCode, MultiError, type ZkError, type ZooKeeper } from "../../mod.ts";
 import { formatZkError } from "../lib/kit/error_text.ts";
 import { CliError } from "../lib/kit/errors.ts";
-import { describeForbiddenAction, explainRefusal } from "../lib/kit/explain_refusal.ts";
+import { describeForbiddenAction, explainRefusal } from "../lib/connect/explain_refusal.ts";
 import { parentPath } from "../../src/protocol/path.ts";
 
 /** Error codes whose message names the path and needs no further explanation. */

@@ -10,7 +10,7 @@ import {
 import { isStdinName, readWholeInput } from "../../src/io/disk/read_input.ts";
 import { ExitCode, failure, interrupted, wrongUsage } from "../lib/kit/errors.ts";
 import type { Failure } from "../lib/kit/error_text.ts";
-import { explainRefusal } from "../lib/kit/explain_refusal.ts";
+import { explainRefusal } from "../lib/connect/explain_refusal.ts";
 import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { pause } from "../lib/kit/pause.ts";
 import { interruptedTooLate, Interruption } from "../lib/kit/process/interruption.ts";

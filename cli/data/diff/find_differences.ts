@@ -5,7 +5,7 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { isDigested } from "../../../src/tree/digest.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { CliError, wrongUsage } from "../../lib/kit/errors.ts";
-import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
+import { isReservedPath } from "../../lib/kit/reserved_paths.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { isAuthEntry, isProtected, isSameAcl } from "../../lib/subtrees/acls.ts";
 import { isHidden, isSameData } from "../../lib/subtrees/subtree.ts";

@@ -17,7 +17,7 @@ import { noZnode } from "../../../src/tree/znode_store.ts";
 import { readBackup } from "../../lib/server_data/read_backup.ts";
 import { readCredentials } from "../../lib/connect/credentials.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
+import { isReservedPath } from "../../lib/kit/reserved_paths.ts";
 import { loadCheckedMoment } from "../../lib/current_data/log_end.ts";
 import { loadMoment } from "../../lib/server_data/look_back/load_moment.ts";
 import { findStorage } from "../../lib/server_data/server_storage.ts";

@@ -8,7 +8,7 @@ import { isJsonFile } from "../../lib/subtrees/subtree_json.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
-import { isReservedPath } from "../../lib/kit/explain_refusal.ts";
+import { isReservedPath } from "../../lib/kit/reserved_paths.ts";
 import type { RestoreFlags } from "./command.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { limitsName, quotaRoot } from "../kit/explain_refusal.ts";
+import { limitsName, quotaRoot } from "../kit/reserved_paths.ts";
 import { sendRawRead } from "./keeper_server.ts";
 
 /** @returns The znodes of a subtree that have a quota, as paths relative to its root. @throws {ZkError} */

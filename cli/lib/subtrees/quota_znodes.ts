@@ -4,7 +4,7 @@ import { ifMissing } from "../../../src/client/errors.ts";
 import { withoutStat } from "../../../src/client/internals.ts";
 import { StatsTrack } from "../../../src/tree/stats_track.ts";
 import { failure } from "../kit/errors.ts";
-import { limitsName, quotaLimitsPath, quotaRoot } from "../kit/explain_refusal.ts";
+import { limitsName, quotaLimitsPath, quotaRoot } from "../kit/reserved_paths.ts";
 import { listAncestorPaths } from "./nested_paths.ts";
 import { listSubtree } from "./subtree.ts";
 

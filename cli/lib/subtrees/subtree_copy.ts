@@ -1,6 +1,6 @@
 /** Reads whole subtrees. The reads are no snapshot: changes that others make meanwhile may be missing. */
 import { NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
-import { isReservedPath } from "../kit/explain_refusal.ts";
+import { isReservedPath } from "../kit/reserved_paths.ts";
 import { fetchAcl } from "./acls.ts";
 import { createReadBatches } from "./read_batches.ts";
 import { nextSequenceNumber } from "./sequence_counters.ts";

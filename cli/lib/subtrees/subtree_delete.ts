@@ -4,7 +4,7 @@ import { withChroot } from "../../../src/client/connection_string.ts";
 import { ifMissing } from "../../../src/client/errors.ts";
 import { failure } from "../kit/errors.ts";
 import { formatZkError } from "../kit/error_text.ts";
-import { isReservedPath } from "../kit/explain_refusal.ts";
+import { isReservedPath } from "../kit/reserved_paths.ts";
 import { deleteInOneRequest } from "./keeper_server.ts";
 import { forEachPipelined, groupPaths } from "./subtree.ts";
 import { walk, type WalkOptions, walkRequestsMax } from "./walk.ts";

@@ -2,7 +2,7 @@ import { NoNodeError, type ZooKeeper } from "../../../mod.ts";
 import { type Answer, defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { checkPath } from "../../lib/kit/path_check.ts";
-import { noRootQuota, quotaLimitsPath, quotaRoot } from "../../lib/kit/explain_refusal.ts";
+import { noRootQuota, quotaLimitsPath, quotaRoot } from "../../lib/kit/reserved_paths.ts";
 import {
   checkNoQuotaAbove,
   checkNoQuotaBelow,

@@ -1,7 +1,7 @@
 import { BadArgumentsError, ErrorCode, errorName, MultiError, type TransactionResult } from "../../../mod.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
 import { failure, interrupted } from "../../lib/kit/errors.ts";
-import { explainRefusal } from "../../lib/kit/explain_refusal.ts";
+import { explainRefusal } from "../../lib/connect/explain_refusal.ts";
 import { groupDigits } from "../../lib/kit/text/quantities.ts";
 import { PendingWrites } from "../../lib/subtrees/plans/pending_writes.ts";
 import { describeRace } from "../../lib/subtrees/plans/plan_text.ts";

@@ -2,7 +2,7 @@
 import { errorName, type ZkError, type ZooKeeper } from "../../../../mod.ts";
 import { formatZkError, isOutcomeUnknown } from "../../kit/error_text.ts";
 import { CliError, ExitCode } from "../../kit/errors.ts";
-import { explainRefusal } from "../../kit/explain_refusal.ts";
+import { explainRefusal } from "../../connect/explain_refusal.ts";
 import { formatCount } from "../../kit/text/quantities.ts";
 import { showText } from "../../kit/text/show.ts";
 import type { ApplyError } from "./apply_plan.ts";

@@ -5,7 +5,7 @@ import { findIdProblem } from "../../../../src/protocol/acl.ts";
 import { createZkError, ifMissing } from "../../../../src/client/errors.ts";
 import { parentPath } from "../../../../src/protocol/path.ts";
 import { type CliError, failure, wrongUsage } from "../../kit/errors.ts";
-import { isReservedPath } from "../../kit/explain_refusal.ts";
+import { isReservedPath } from "../../kit/reserved_paths.ts";
 import { hasHiddenHash, isOpenAcl } from "../../kit/text/acl_text.ts";
 import { showText } from "../../kit/text/show.ts";
 import { fetchAcl, findLockout, findViolatedIdSyntax, isAuthEntry, isSameAcl } from "../acls.ts";

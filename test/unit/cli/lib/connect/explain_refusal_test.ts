@@ -14,7 +14,8 @@ import {
   type ZooKeeper,
 } from "../../../../../mod.ts";
 import { CliError } from "../../../../../cli/lib/kit/errors.ts";
-import { explainRefusal, isReservedPath } from "../../../../../cli/lib/kit/explain_refusal.ts";
+import { explainRefusal } from "../../../../../cli/lib/connect/explain_refusal.ts";
+import { isReservedPath } from "../../../../../cli/lib/kit/reserved_paths.ts";
 import { FakeTree, fakeZooKeeper } from "../../shell/fake_zookeeper.ts";
 
 async function explained(error: ZkError, client: ZooKeeper | null = null): Promise<CliError> {

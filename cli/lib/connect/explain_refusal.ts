@@ -4,15 +4,17 @@
  */
 import { ErrorCode, errorName, MultiError, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { formatCodeSuffix, formatNeed, getInnerDetails } from "../../../src/client/errors.ts";
-import { keeperPaths } from "../../../src/protocol/keeper_features.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
-import { failure } from "./errors.ts";
-import { formatZkError } from "./error_text.ts";
-import { quoteForShell } from "./text/shell_word.ts";
-import { awaitWithTimeout } from "./within.ts";
+import { failure } from "../kit/errors.ts";
+import { formatZkError } from "../kit/error_text.ts";
+import { isReservedPath, noRootQuota, quotaLimitsPath, quotaRoot } from "../kit/reserved_paths.ts";
+import { quoteForShell } from "../kit/text/shell_word.ts";
+import { awaitWithTimeout } from "../kit/within.ts";
 
 /** Time limit for asking the server about a refusal, in ms. Without a reply, Apache's message is printed. */
 const lookTimeoutMs = 1_000;
+
+const quotaZnodePattern = /^\/zookeeper\/quota\/(.*\/)?zookeeper_(limits|stats)$/;
 
 /**
  * @param error What a command threw.
@@ -78,16 +80,6 @@ async function explainByAskingServer(
     default:
       return null;
   }
-}
-
-/** The root of the quota znodes. A quota's limits are at `quotaLimitsPath(path)`, as in Apache's Quotas. */
-export const quotaRoot = "/zookeeper/quota";
-export const limitsName = "zookeeper_limits";
-export const noRootQuota = "/ cannot have a quota; set one on each znode below it";
-const quotaZnodePattern = /^\/zookeeper\/quota\/(.*\/)?zookeeper_(limits|stats)$/;
-
-export function quotaLimitsPath(path: string): string {
-  return `${quotaRoot}${path}/${limitsName}`;
 }
 
 async function findQuotaOwner(client: ZooKeeper, path: string): Promise<string | null> {
@@ -171,9 +163,4 @@ function explainLocally(error: ZkError): string | null {
     default:
       return null;
   }
-}
-
-/** True if the path is reserved for the server's own use. */
-export function isReservedPath(path: string): boolean {
-  return path === "/zookeeper" || path.startsWith("/zookeeper/") || keeperPaths.has(path);
 }
