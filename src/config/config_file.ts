@@ -1,7 +1,7 @@
 import { LineError } from "../base/text.ts";
 import { decodeApacheText, normalizeText } from "../base/text_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
-import { parseProperties } from "../quorum/properties.ts";
+import { parseProperties, parsePropertiesLeniently } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem } from "./config_error.ts";
 import type { ConfigEntry } from "./entries.ts";
 
@@ -50,8 +50,7 @@ function describeReadError(error: unknown): string {
  * @throws {ConfigError} If it is missing or broken, or describes a server twice and differently.
  */
 export function readEntries(path: string, files: ConfigFiles): ConfigEntry[] {
-  const text = readText(path, files);
-  if (text === undefined) throw new ConfigError([{ where: path, rule: "there is no such file" }]);
+  const text = readRequiredText(path, files);
   const entries: ConfigEntry[] = [];
   const problems: ConfigProblem[] = [];
   try {
@@ -71,4 +70,41 @@ export function readEntries(path: string, files: ConfigFiles): ConfigEntry[] {
   }
   if (problems.length > 0) throw new ConfigError(problems);
   return entries;
+}
+
+/** Like {@link readEntries}, but ignores all mistakes. @throws {ConfigError} If the file cannot be read. */
+export function readEntriesLeniently(path: string, files: ConfigFiles): ConfigEntry[] {
+  const properties = parsePropertiesLeniently(readRequiredText(path, files));
+  return Array.from(properties, ([key, value]) => ({ key, value, where: path }));
+}
+
+function readRequiredText(path: string, files: ConfigFiles): string {
+  const text = readText(path, files);
+  if (text === undefined) throw new ConfigError([{ where: path, rule: "there is no such file" }]);
+  return text;
+}
+
+/**
+ * Reads `myid` in the data directory. Spaces and empty lines around the id are allowed.
+ *
+ * @param isNeeded False for a standalone server. Debian's package `zookeeper` puts a file with an instruction
+ *   there.
+ * @returns undefined if there is no id.
+ */
+export function readMyId(
+  dataDir: string | undefined,
+  files: ConfigFiles,
+  isNeeded: boolean,
+): number | undefined {
+  if (dataDir === undefined) return undefined;
+  const path = `${dataDir}/myid`;
+  const text = readText(path, files);
+  if (text === undefined) return undefined;
+  const [line] = text.trimStart().split(/\r\n|\n|\r/);
+  const [, id] = /^["']?([+-]?[0-9]{1,15})["']?$/.exec(line.trim()) ?? [];
+  if (id === undefined) {
+    if (!isNeeded) return undefined;
+    throw new ConfigError([{ where: path, rule: `must be the server's id, a whole number, not "${line}"` }]);
+  }
+  return Number(id);
 }

@@ -8,10 +8,16 @@ import { nextConfigPath, parseDynamicConfigVersion } from "../quorum/config_file
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { Membership } from "../quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
-import { parsePropertiesLeniently } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem, isSecret } from "./config_error.ts";
 import type { ConfigInput, ConfigNotice } from "./config_input.ts";
-import { type ConfigFiles, readEntries, readSize, readText } from "./config_file.ts";
+import {
+  type ConfigFiles,
+  readEntries,
+  readEntriesLeniently,
+  readMyId,
+  readSize,
+  readText,
+} from "./config_file.ts";
 import { type ConfigEntry, keepLastEntryPerKey } from "./entries.ts";
 import type { Environment } from "./env_files.ts";
 import { type JavaProperties, resolveJaasPath } from "./jaas.ts";
@@ -135,10 +141,7 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
  * @throws {ConfigError} If the zoo.cfg cannot be read.
  */
 export function readValuesLeniently(sources: ConfigSources): KnownValues {
-  const where = sources.file!;
-  const text = readText(where, sources);
-  if (text === undefined) throw new ConfigError([{ where, rule: "there is no such file" }]);
-  const lines = Array.from(parsePropertiesLeniently(text), ([key, value]) => ({ key, value, where }));
+  const lines = readEntriesLeniently(sources.file!, sources);
   const flags = readJavaFlags(undefined, sources.environment ?? {}, { readFile: () => undefined }).entries;
   return checkEntries([...flags, ...lines.toSorted(compareByPrefix)], sources).values;
 }
@@ -244,29 +247,4 @@ function readLastSeenMembership(sources: ConfigSources): Membership | undefined 
     if (!(error instanceof MembershipTextError)) throw error;
     throw new ConfigError([{ where: path, rule: error.message }]);
   }
-}
-
-/**
- * Reads `myid` in the data directory. Spaces and empty lines around the id are allowed.
- *
- * @param isNeeded False for a standalone server. Debian's package `zookeeper` puts a file with an instruction
- *   there.
- * @returns undefined if there is no id.
- */
-function readMyId(
-  dataDir: string | undefined,
-  sources: ConfigSources,
-  isNeeded: boolean,
-): number | undefined {
-  if (dataDir === undefined) return undefined;
-  const path = `${dataDir}/myid`;
-  const text = readText(path, sources);
-  if (text === undefined) return undefined;
-  const [line] = text.trimStart().split(/\r\n|\n|\r/);
-  const [, id] = /^["']?([+-]?[0-9]{1,15})["']?$/.exec(line.trim()) ?? [];
-  if (id === undefined) {
-    if (!isNeeded) return undefined;
-    throw new ConfigError([{ where: path, rule: `must be the server's id, a whole number, not "${line}"` }]);
-  }
-  return Number(id);
 }

@@ -3,11 +3,11 @@
  * them: that is fast, and works for a user who may not read the server's keys and data.
  */
 import { formatHostAndPort } from "../../../../src/base/host.ts";
-import { decodeApacheText, normalizeText } from "../../../../src/base/text_files.ts";
-import { readWholeFile } from "../../../../src/io/disk/read_input.ts";
+import { ConfigError } from "../../../../src/config/config_error.ts";
+import { readEntriesLeniently, readMyId } from "../../../../src/config/config_file.ts";
 import { parseMemberLines } from "../../../../src/quorum/member_lines.ts";
 import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../../src/quorum/membership.ts";
-import { parsePropertiesLeniently } from "../../../../src/quorum/properties.ts";
+import { readFile } from "../../kit/files/read_file.ts";
 
 export interface InstalledAddresses {
   /** `host:port` of this machine's server; undefined if it is unclear which member this machine is. */
@@ -31,13 +31,11 @@ export interface InstalledAddresses {
  * @returns Undefined if the zoo.cfg cannot be read, or has no port for clients.
  */
 export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): InstalledAddresses | undefined {
-  const keys = readConfigKeys(zooCfg);
-  const lines = [...keys, ...readConfigKeys(keys.get("dynamicConfigFile"))].map(([key, value]) => ({
-    key,
-    value,
-  }));
+  const entries = readLines(zooCfg);
+  const keys = new Map(entries.map(({ key, value }) => [key, value]));
+  const lines = [...entries, ...readLines(keys.get("dynamicConfigFile"))];
   const { servers, groups } = parseMemberLines(lines, { version: 0, multiAddress: true }).membership;
-  const id = Number(readTextOrEmpty(`${keys.get("dataDir")}/myid`).trim() || NaN);
+  const id = ignoreConfigError(() => readMyId(keys.get("dataDir"), { readFile }, false));
   const self = servers.length === 1 ? servers[0] : servers.find((each) => each.id === id);
 
   const addressOf = (kind: "client" | "secureClient", member?: EnsembleMember): ClientAddress | undefined => {
@@ -72,15 +70,15 @@ export function readInstalledAddresses(zooCfg: string, wantsTls: boolean): Insta
   };
 }
 
-/** Ignores errors in the file: the server and `zoon doctor` report them. */
-function readConfigKeys(path: string | undefined): Map<string, string> {
-  return parsePropertiesLeniently(readTextOrEmpty(path));
+function readLines(path: string | undefined) {
+  return path === undefined ? [] : ignoreConfigError(() => readEntriesLeniently(path, { readFile })) ?? [];
 }
 
-function readTextOrEmpty(path: string | undefined): string {
+/** The server and `zoon doctor` report such errors. */
+function ignoreConfigError<T>(read: () => T): T | undefined {
   try {
-    return path === undefined ? "" : normalizeText(decodeApacheText(readWholeFile(path)));
-  } catch {
-    return "";
+    return read();
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
   }
 }

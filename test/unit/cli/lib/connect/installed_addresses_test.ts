@@ -32,3 +32,13 @@ test.each([
   writeFileSync(join(directory, "myid"), "1\n");
   expect(readInstalledAddresses(file, false)?.all).toBe(hosts);
 });
+
+test.each([["2\n", "127.0.0.1:2192"], ['"2"\n', "127.0.0.1:2192"], ["2\nold: 1\n", "127.0.0.1:2192"], [
+  "two",
+  undefined,
+]])("myid is read as the server reads it: %j", (myid, own) => {
+  const file = join(directory, "zoo.cfg");
+  writeFileSync(file, `dataDir=${directory}\nserver.1=zk1:2888:3888;2191\nserver.2=zk2:2888:3888;2192\n`);
+  writeFileSync(join(directory, "myid"), myid);
+  expect(readInstalledAddresses(file, false)!.own).toBe(own);
+});
