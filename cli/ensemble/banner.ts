@@ -11,6 +11,7 @@ import {
   type Layout,
 } from "../lib/local_ensemble/layout.ts";
 import { formatTlsFlags } from "./ensemble_certificates.ts";
+import { readServersVariable } from "../lib/connect/which_server/default_directories.ts";
 
 export interface Banner {
   /** The command that starts this program from any directory. */
@@ -28,7 +29,7 @@ export function formatBanner(
   { paint, width }: { readonly paint: Paint; readonly width: number },
 ): string[] {
   const hosts = connectionString(layout).split(",");
-  const [server, directory] = hasDefaultPorts(layout)
+  const [server, directory] = hasDefaultPorts(layout) && readServersVariable() === undefined
     ? ["", ""]
     : [` -s ${hosts[0]}`, ` --data-dir ${quoteForShell(resolve(dataDir))}`];
   // With fewer servers, the survivors could not elect a new leader.

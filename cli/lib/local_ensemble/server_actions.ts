@@ -29,4 +29,4 @@ export const undoneStates: Partial<Record<ServerAction, string>> = {
 export const delayHelp = `time added to each fsync, such as 300ms (default: ${fsyncDelayMs.default / 1000}s)`;
 
 export const runningDataDirHelp =
-  `directory of the ensemble (default: ${ensembleDirWithoutFlag} if it exists, else that of the ensemble on port 2181)`;
+  `directory of the ensemble (default: that of the named servers; without any, ${ensembleDirWithoutFlag} if it exists, else that of the ensemble on port 2181)`;

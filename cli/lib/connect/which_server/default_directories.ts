@@ -13,8 +13,14 @@ export const singleDataDir = "zoon-data";
 /** A command that starts an ensemble, or deletes its data, uses only this directory or that of its flag. */
 export const ensembleDirWithoutFlag = ensembleDirFromEnv ?? ensembleDirInCwd;
 
-/** @returns The flag for a directory, with a leading space; empty for the default directory. */
+export function readServersVariable(): string | undefined {
+  return process.env.ZOON_SERVER?.trim() || undefined;
+}
+
+/** @returns The flag for a directory, with a leading space; empty if commands find it without the flag. */
 export function formatDataDirFlag(dataDir: string): string {
-  if (resolve(dataDir) === resolve(ensembleDirWithoutFlag)) return "";
+  // `ZOON_SERVER` alone would send a fault to the ensemble of those servers.
+  const isFound = ensembleDirFromEnv !== undefined || readServersVariable() === undefined;
+  if (isFound && resolve(dataDir) === resolve(ensembleDirWithoutFlag)) return "";
   return ` --data-dir ${quoteForShell(dataDir)}`;
 }

@@ -2,13 +2,13 @@
 import { existsSync } from "node:fs";
 import { findInstalledZooCfg } from "./installed_config.ts";
 import { isTerminal } from "../../../../src/io/process/is_terminal.ts";
-import { ensembleDirFromEnv, ensembleDirWithoutFlag } from "./default_directories.ts";
+import { ensembleDirFromEnv, ensembleDirWithoutFlag, readServersVariable } from "./default_directories.ts";
 import { writeErr } from "../../kit/output.ts";
 import { decideTarget, type Facts, type Need, type Target, type TargetNames } from "./target_rule.ts";
 
 /** Modules are imported lazily, since a command with `-s` needs none of them. */
 export const facts: Facts = {
-  variables: { server: process.env.ZOON_SERVER?.trim() || undefined, dataDir: ensembleDirFromEnv },
+  variables: { server: readServersVariable(), dataDir: ensembleDirFromEnv },
   isVerbose: isTerminal(2),
   exists: existsSync,
   async readEnsemble(dataDir) {

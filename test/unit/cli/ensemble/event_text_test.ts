@@ -110,6 +110,11 @@ describe("example commands", () => {
       .toContain("kill");
   });
 
+  test("names the default directory too, if ZOON_SERVER may name another ensemble", () => {
+    process.env.ZOON_SERVER = "localhost:2181";
+    expect(formatDataDirFlag("./zoon-ensemble")).toBe(" --data-dir ./zoon-ensemble");
+  });
+
   test("quotes paths that a shell would split", () => {
     expect(formatDataDirFlag("./zoon-ensemble")).toBe("");
     expect(formatDataDirFlag("/tmp/five")).toBe(" --data-dir /tmp/five");

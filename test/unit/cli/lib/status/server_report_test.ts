@@ -132,9 +132,9 @@ describe("sendFourLetterWord()", () => {
     });
     expect(await sendFourLetterWord(gone, "srvr", 5_000)).toEqual({
       kind: "problem",
+      problem: "connection refused, nothing listens there",
       nothingListens: true,
       isRefused: true,
-      nothingListens: true,
       isTlsRefusal: false,
       isDropped: false,
       refusesClient: false,
