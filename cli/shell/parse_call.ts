@@ -534,9 +534,10 @@ function suggestQuoting(
   );
   const isSecret = words.some((word) => word.isSecret);
   const how = context.hidesData ? pointToCheck(context) : `: ${name} ${line.join(" ")}`;
-  const quotingAdvice = `put data with spaces in quotes${isSecret ? "" : how}`;
-  const error = makeError(`; ${quotingAdvice}${isSecret ? "" : formatCommentHint(parts[0])}`);
-  return Object.assign(error, { quotingAdvice });
+  const error = makeError(
+    `; put data with spaces in quotes${isSecret ? "" : how + formatCommentHint(parts[0])}`,
+  );
+  return Object.assign(error, { quotingAdvice: `put it in quotes${isSecret ? "" : how}` });
 }
 
 function pointToCheck({ isLine }: CallContext): string {
@@ -633,7 +634,7 @@ function findOperandWarnings(
     word.isPending ? undefined : warning?.(word),
     word.emptyPart === undefined ? undefined : `$${word.emptyPart} in the ${name} is empty or blank`,
     isLine === true && word.bare.startsWith("#")
-      ? `# is the start of the ${name} here, not a comment; if this is intended, put the word in quotes`
+      ? "# is part of a word here, not a comment; if this is intended, put the word in quotes"
       : undefined,
   ].filter((each) => each !== undefined);
 }

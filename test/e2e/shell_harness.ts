@@ -65,7 +65,8 @@ export function useShellFixture(): ShellFixture {
 
 /** @returns The result without the lines of stderr that name what a command has changed. */
 export function withoutReport(finished: Finished): Finished {
-  const done = "(?:created|deleted|data replaced|ACL replaced|counter advanced|written with the same data)";
+  const done =
+    "(?:created|deleted|data replaced|ACLs? replaced|counters? advanced|written with the same data)";
   const line = new RegExp(`^(?:${done}  .*|… and .* more changes?|Dry run on .*|\\d+ ${done}.*)\\n`, "gm");
   return { ...finished, err: finished.err.replace(line, "") };
 }

@@ -15,6 +15,7 @@ import {
 import { findRunningMembers } from "./running_members.ts";
 import { findStorage, getDataDirectory, type ServerStorage } from "../../lib/server_data/server_storage.ts";
 import type { RestoreFlags } from "./command.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 
 /**
  * Makes the data directories of a new ensemble.
@@ -63,7 +64,7 @@ export async function restoreBackup(
     `Restored ${restored.znodes} znodes to ${restored.directories.join(", ")}`,
     `The backup was taken at zxid ${restored.backupZxid}; the new ensemble begins at ${restored.zxid}`,
     ...(sessions + ephemerals > 0
-      ? [`Left out: ${sessions} sessions and their ${ephemerals} ephemeral znodes`]
+      ? [`Left out: ${formatCount(sessions, "session")} with ${formatCount(ephemerals, "ephemeral znode")}`]
       : []),
     ...formatDiscardedTxns(restored.givenUp),
     ...moved.map((directory) => `Old data: ${directory}`),

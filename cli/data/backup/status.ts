@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { formatBytes } from "../../lib/kit/text/quantities.ts";
+import { formatBytes, formatCount } from "../../lib/kit/text/quantities.ts";
 import { ExitCode } from "../../lib/kit/errors.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { showTime } from "../../lib/kit/text/times.ts";
@@ -26,7 +26,7 @@ export function showBackup(file: string, { json }: { readonly json?: true }): Ex
     ["zxid", status.zxid],
     ["newest change", newestChangeMs === 0 ? "none" : showTime(newestChangeMs)],
     ["znodes", `${counts.znodes} with ${formatBytes(counts.dataBytes)} of data`],
-    ["sessions", `${counts.sessions} with ${counts.ephemerals} ephemeral znodes`],
+    ["sessions", `${counts.sessions} with ${formatCount(counts.ephemerals, "ephemeral znode")}`],
     ["digest", digestTexts[status.digest]],
   ];
   const lines = rows.map(([name, value]) => `${name.padEnd(13)}  ${value}`);

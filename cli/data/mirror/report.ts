@@ -2,7 +2,7 @@ import type { MirrorStatus, StatusView } from "../../../src/admin/status_view.ts
 import { describeMirror } from "../../../src/admin/words/mirror.ts";
 import { describeDiskError } from "../../../src/base/disk.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { formatDuration, groupDigits } from "../../lib/kit/text/quantities.ts";
+import { formatCount, formatDuration } from "../../lib/kit/text/quantities.ts";
 
 /** The state of a mirror at one moment. */
 export interface MirrorReport extends MirrorStatus {
@@ -28,9 +28,9 @@ export function formatReportLine(report: MirrorReport): string {
   const state = describeMirror(report);
   const { phase, zxid, znodes, behindTxns = 0, behindMs, problem } = report;
   const facts = phase === "following"
-    ? `: zxid ${zxid}, ${groupDigits(behindTxns)} txns behind`
+    ? `: zxid ${zxid}, ${formatCount(behindTxns, "txn")} behind`
     : phase === "copying"
-    ? `: ${groupDigits(znodes)} znodes`
+    ? `: ${formatCount(znodes, "znode")}`
     : behindMs === undefined || behindMs < 1000
     ? ""
     : `, ${formatDuration(behindMs)} behind`;

@@ -12,7 +12,7 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { type Subtree, SubtreeSearch } from "../../../src/tree/subtree_search.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
 import { dataDirsOf, loadData, type LoadOptions } from "../server_data/load_data.ts";
-import { formatBytes } from "../kit/text/quantities.ts";
+import { formatBytes, formatCount } from "../kit/text/quantities.ts";
 import { readDisk } from "../server_data/reading_progress.ts";
 import { isLockedHere } from "../server_data/data_user.ts";
 import { adviseOnDamage } from "../server_data/server_storage.ts";
@@ -176,7 +176,8 @@ function checkOwners(directory: string, data: string, add: AddFinding): void {
   if (foreign.length === 0) return;
   add(
     "error",
-    `${foreign.length} files have a different owner than ${directory}, such as ${foreign[0]}`,
+    `${formatCount(foreign.length, "file has", "files have")} a different owner than ${directory}, ` +
+      `such as ${foreign[0]}`,
     `chown -R --reference=${directory} ${data}`,
     directory,
   );

@@ -13,7 +13,7 @@ import { findPurgeableFiles } from "../../../src/storage/snapshots/purge.ts";
 import { collectConfigSources } from "../server_config/config_sources.ts";
 import { checkData } from "./data_checks.ts";
 import { checkCertificates } from "./certificate_checks.ts";
-import { formatBytes } from "../kit/text/quantities.ts";
+import { formatBytes, formatCount } from "../kit/text/quantities.ts";
 import type { AddFinding, Finding } from "../status/finding.ts";
 import { checkDiskSpeed, checkLock, checkMemory } from "./machine_checks.ts";
 import { findExistingAncestor, findVolatileDirectories } from "../kit/files/emptied_directory.ts";
@@ -172,7 +172,8 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   const snapshots = countFiles(storage.dataDir, "snapshot");
   const logs = countFiles(storage.dataLogDir, "log");
   const size = formatBytes(snapshots.bytes + logs.bytes);
-  const usage = `${snapshots.count} snapshots and ${logs.count} logs take ${size}`;
+  const files = `${formatCount(snapshots.count, "snapshot")} and ${formatCount(logs.count, "log")}`;
+  const usage = `${files} take ${size}`;
   if (storage.purge === undefined) {
     add("warning", `old files are never removed: ${usage}`, "autopurge.purgeInterval=1");
   } else if (countSurplusSnapshots(config, snapshots.count) > surplusSnapshotsMax) {

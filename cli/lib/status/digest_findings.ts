@@ -8,6 +8,7 @@ import { hasOnlyCount } from "./mismatch_count.ts";
 import type { ServerEvidence } from "./server_evidence.ts";
 import { parseDigestState } from "./server_report.ts";
 import { isServingLearner } from "./server_status.ts";
+import { formatCount } from "../kit/text/quantities.ts";
 
 const writesDecideAdvice = "writes will decide whether the mismatch has ended, as Apache also counts some " +
   "while it catches up. Ask again while a client changes a znode";
@@ -51,7 +52,7 @@ function describeStandaloneMismatch({ server, figures }: ServerEvidence): Findin
   const count = figures!.get("digest_mismatches_count");
   return {
     severity: "error",
-    seen: `its tree differed from the digest in its own txns ${count} times`,
+    seen: `its tree differed from the digest in its own txns ${formatCount(Number(count), "time")}`,
     advice: "save its files with zoon backup save, and compare that backup with the running server by " +
       `zoon diff --stats. Then ${seeMismatchSteps}`,
     where: server,

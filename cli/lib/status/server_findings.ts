@@ -196,7 +196,7 @@ const table: Readonly<Record<string, Row>> = {
       const refused = readMntrNumber(server, "connection_rejected");
       return !(refused > 0) ? undefined : {
         severity: "warning",
-        seen: `${refused} connections were refused since its start`,
+        seen: `${formatCount(refused, "connection was", "connections were")} refused since its start`,
         advice:
           "its log names the addresses and the limit: maxClientCnxns per address, maxCnxns in total, open files (ulimit -n), or memory",
       };
@@ -210,7 +210,7 @@ const table: Readonly<Record<string, Row>> = {
       return {
         severity: "warning",
         seen: rejected > 0
-          ? `${rejected} requests were refused as too large`
+          ? `${formatCount(rejected, "request was", "requests were")} refused as too large`
           : `the largest reply was ${formatBytes(largest)}; ` +
             `clients accept at most ${formatBytes(defaultBytesMax)} by default`,
         advice:

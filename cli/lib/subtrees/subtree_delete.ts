@@ -8,7 +8,7 @@ import { isReservedPath } from "../kit/reserved_paths.ts";
 import { deleteInOneRequest } from "./keeper_server.ts";
 import { forEachPipelined, groupPaths } from "./subtree.ts";
 import { walk, type WalkOptions, walkRequestsMax } from "./walk.ts";
-import { groupDigits } from "../kit/text/quantities.ts";
+import { formatCount } from "../kit/text/quantities.ts";
 
 /** Maximum number of transactions in flight, as in Apache's shell. */
 const multisMax = 10;
@@ -143,8 +143,8 @@ function isRace(error: unknown): boolean {
 
 function explainDeleteFailure(root: string, error: unknown, deleted: number): unknown {
   if (error instanceof NoAuthError && deleted > 0) {
-    const count = groupDigits(deleted);
-    const message = `Only ${count} znodes below ${root} were deleted: ${error.path}: ${error.reason}`;
+    const count = formatCount(deleted, `znode below ${root} was`, `znodes below ${root} were`);
+    const message = `Only ${count} deleted: ${error.path}: ${error.reason}`;
     return failure(message, {
       code: "NOAUTH",
       path: error.path ?? root,

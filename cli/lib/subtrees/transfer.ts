@@ -13,7 +13,7 @@ import { parentPath } from "../../../src/protocol/path.ts";
 import { formatZkError } from "../kit/error_text.ts";
 import { CliError, failure, wrongUsage } from "../kit/errors.ts";
 import { hasHiddenHash } from "../kit/text/acl_text.ts";
-import { groupDigits } from "../kit/text/quantities.ts";
+import { formatCount } from "../kit/text/quantities.ts";
 import { quoteForShell } from "../kit/text/shell_word.ts";
 import { ApplyError, type ApplyOptions, applyPlan } from "./plans/apply_plan.ts";
 import { type ApplyContext, explainApply } from "./plans/explain_apply.ts";
@@ -272,7 +272,9 @@ export function describeSkippedQuotas(
 }
 
 export function describeSkippedEphemerals(skipped: number): string[] {
-  return skipped > 0 ? [`${groupDigits(skipped)} ephemeral znodes were left out`] : [];
+  return skipped > 0
+    ? [`${formatCount(skipped, "ephemeral znode was", "ephemeral znodes were")} left out`]
+    : [];
 }
 
 /**

@@ -7,7 +7,7 @@ import { formatStat, statToJson } from "../stat_text.ts";
 import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
 import { aclOperand, describeAclFaults, findAclWarnings, invalidAclError } from "./acl_operand.ts";
-import { groupDigits } from "../../lib/kit/text/quantities.ts";
+import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's GetAclCommand */
 export const getAclCommand = defineCommand({
@@ -86,7 +86,8 @@ export const setAclCommand = defineCommand({
       progress.update(() => `${groupDigits(changed + refused)} of ${groupDigits(paths.length)} ACLs set`);
     });
     if (refused > 0) {
-      throw failure(`${groupDigits(refused)} of ${groupDigits(changed + refused)} ACLs were not set`, {
+      const all = formatCount(changed + refused, "ACL");
+      throw failure(`${groupDigits(refused)} of ${all} could not be set`, {
         code: "PARTIAL",
         path,
       });

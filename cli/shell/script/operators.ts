@@ -57,7 +57,7 @@ export function explainOperator(
     ? "Put each command on a line of its own"
     : isInTransaction
     ? "End the line before it. In your system's shell, you can pipe or redirect the output of a whole script"
-    : "In your system's shell, with -s for the servers that this session has now, and with its login, run: " +
+    : "Run it in your system's shell, and add the -s and the login of this session: " +
       `zoon shell ${command.name} ${rest.join(" ")}`;
   return `${sentence}\n${advice}${asData}`;
 }

@@ -6,7 +6,7 @@ import {
   NotEmptyError,
   type ZkError,
 } from "../../../../mod.ts";
-import { formatCount, groupDigits } from "../../kit/text/quantities.ts";
+import { formatCount, groupDigits, nounFor } from "../../kit/text/quantities.ts";
 import { showText } from "../../kit/text/show.ts";
 import type { Counter } from "../sequence_counters.ts";
 
@@ -27,6 +27,12 @@ const words = {
   keep: { planned: "to keep", done: "kept" },
   same: { planned: "same", done: "same" },
 } as const;
+
+/** The words that change after a count above 1. */
+const plurals: Readonly<Record<string, string>> = {
+  [words.setAcl.done]: "ACLs replaced",
+  [words.advanceCounter.done]: "counters advanced",
+};
 
 /** A change to a znode, a sequence counter or a file. */
 export interface Step {
@@ -58,7 +64,10 @@ export function summarizeSteps(steps: readonly Step[], tense: Tense): string {
   for (const { action } of steps) counts.set(action, (counts.get(action) ?? 0) + 1);
   // Writes that change nothing come last.
   const sums = [...counts].sort(([one], [other]) => Number(one === "rewrite") - Number(other === "rewrite"))
-    .map(([action, count]) => `${count} ${words[action][tense]}`);
+    .map(([action, count]) => {
+      const word = words[action][tense];
+      return `${count} ${nounFor(count, word, plurals[word] ?? word)}`;
+    });
   return `${sums.join(", ") || "Nothing to do"}${tense === "planned" ? "; nothing was written" : ""}`;
 }
 

@@ -162,7 +162,7 @@ describe("with new data and a new ACL", () => {
 
   test.each([
     [OpCode.setACL, before, /^Interrupted\nNothing was written\n$/],
-    [OpCode.multi, after, /5 ACL replaced.*\nInterrupted, but the command ran to completion\n$/],
+    [OpCode.multi, after, /5 ACLs replaced.*\nInterrupted, but the command ran to completion\n$/],
   ])("a signal at request %d undoes the batch or finishes it", async (opCode, wanted, message) => {
     const server = await new ImportServer().plant(before);
     const { shell, run, seen } = await server.openShell({
