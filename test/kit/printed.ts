@@ -3,8 +3,8 @@ import { spyOn } from "bun:test";
 import * as output from "../../cli/lib/kit/output.ts";
 
 export interface Printed extends Disposable {
-  readonly out: string;
-  readonly err: string;
+  out: string;
+  err: string;
 }
 
 export function collectPrinted(): Printed {

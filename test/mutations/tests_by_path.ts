@@ -22,16 +22,18 @@ const ofTls = ioTests(
   "tls/peer_tls",
   "tls/unusual_peers",
 );
-const flagTables = e2e("cli/client_flags", "cli/data/data_flags", "server/server_flags");
+const flagTables = e2e("cli/client_flags", "cli/transcripts", "server/server_flags");
 const ofShell = e2e(
   "cli/shell/shell_subtree",
-  "cli/shell/shell_slips",
+  "cli/shell/transcripts",
+  "cli/shell/lost_reply",
+  "cli/shell/zkcli_login",
   "cli/shell/shell",
   "cli/shell/shell_script",
   "cli/shell/import",
   "cli/shell/plan_properties",
 );
-const ofData = e2e("cli/data/offline_tools", "cli/data/look_back", "cli/data/backup");
+const ofData = e2e("cli/data/offline_tools", "cli/data/look_back", "cli/data/purge", "cli/data/backup");
 const ofCoordinate = e2e("cli/coordinate/watch_command", "cli/coordinate/coordinate", "cli/command_safety");
 const ofEnsemble = e2e(
   "cli/ensemble/ensemble",
@@ -140,7 +142,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "cli/coordinate/": [...unit("cli/coordinate"), ...e2e("cli/client_flags"), ...ofCoordinate],
   "cli/lib/subtrees/": [
     ...unit("cli/lib/subtrees", "cli/shell"),
-    ...e2e("cli/data/data_flags", "cli/shell/copy_kinds"),
+    ...e2e("cli/transcripts", "cli/shell/copy_kinds"),
     ...ofShell,
     ...ofData,
   ],
@@ -156,11 +158,11 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "cli/data/mirror/": [...unit("cli/data"), ...e2e("server/server_flags", "cli/data/lost_data")],
   "cli/data/recover_quorum/": [
     ...unit("cli/data"),
-    ...e2e("cli/data/data_flags", "cli/data/recover_quorum", "cli/data/lost_data"),
+    ...e2e("cli/transcripts", "cli/data/recover_quorum", "cli/data/lost_data"),
   ],
   "cli/data/": [
     ...unit("cli/data"),
-    ...e2e("cli/data/data_flags"),
+    ...e2e("cli/transcripts"),
     ...ofData,
     ...e2e("cli/shell/import", "cli/data/lost_data"),
   ],

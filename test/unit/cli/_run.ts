@@ -9,10 +9,15 @@ export interface RunResult {
   exitCode: number | undefined;
 }
 
-/** Runs commands in this process, with what they print through Commander taken aside. */
+/**
+ * Runs commands in this process, with what they print through Commander taken aside.
+ *
+ * @param errorPrefix Comes before the message of an error.
+ */
 export async function run(
   commands: readonly CommandUnknownOpts[],
   words: readonly string[],
+  errorPrefix = "",
 ): Promise<RunResult> {
   const result: RunResult = { out: "", err: "", exitCode: undefined };
   const output = {
@@ -27,7 +32,11 @@ export async function run(
   capture(program);
   // A process reads its TLS settings only once, but here it runs many commands.
   forgetClientTls();
-  result.exitCode = await runProgram(program, words, (message) => void (result.err += `${message}\n`));
+  result.exitCode = await runProgram(
+    program,
+    words,
+    (message) => void (result.err += `${errorPrefix}${message}\n`),
+  );
   forgetClientTls();
   return result;
 }

@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { anyRequestSize } from "../../../cli/lib/connect/large_requests.ts";
-import type { ZooKeeper } from "../../../mod.ts";
+import type { ClientOptions, ZooKeeper } from "../../../mod.ts";
 import type { Socket, SocketEvents } from "../../../src/base/network.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import { Client } from "../../../src/client/client.ts";
@@ -35,6 +35,22 @@ export class MemoryServer extends HubBench {
   }
 
   async connect({ logins = [], chroot = "", onRequest }: MemoryClientOptions = {}): Promise<ZooKeeper> {
+    const auth = logins.map((auth) => ({ scheme: "digest", auth }));
+    const client = this.openClient(
+      `zk1:2181${chroot}`,
+      { ...anyRequestSize, connectTimeoutMs: 5_000, auth },
+      onRequest,
+    );
+    await client.connected();
+    return client;
+  }
+
+  /** Like that of the library. Each host of the connection string is this server. */
+  openClient(
+    servers: string,
+    options?: ClientOptions,
+    onRequest?: MemoryClientOptions["onRequest"],
+  ): ZooKeeper {
     const clock = new ManualClock();
     clock.endOfTurn = (run) => void setImmediate(run);
     const passTime = async () => {
@@ -47,12 +63,7 @@ export class MemoryServer extends HubBench {
       this.isDown
         ? Promise.reject(new Error("connection refused"))
         : Promise.resolve().then(() => this.#link(open, onRequest, () => void passTime()));
-    const client = new Client({ network: { dial }, clock, random: seededRandom(1) }, `zk1:2181${chroot}`, {
-      ...anyRequestSize,
-      connectTimeoutMs: 5_000,
-      auth: logins.map((auth) => ({ scheme: "digest", auth })),
-    });
-    await client.connected();
+    const client = new Client({ network: { dial }, clock, random: seededRandom(1) }, servers, options);
     return client;
   }
 

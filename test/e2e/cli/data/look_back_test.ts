@@ -1,108 +1,72 @@
-/** Looking back at a server's files with the compiled executable, beside the running server. */
-import { afterAll, expect, test } from "bun:test";
+/** Looking back at data that a server has left behind, or that lacks a log. */
+import { expect, test } from "bun:test";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { binary } from "../../../../packaging/executable/build.ts";
-import { runProcessSync } from "../../../kit/processes/process.ts";
 import { startServer } from "../../../kit/processes/server.ts";
-import { makeTempPath } from "../../../kit/processes/temporary.ts";
-import { createFlags } from "../../../wire/codes.ts";
-import { WireSession } from "../../../wire/session.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { runZoon } from "../../../kit/processes/zoon.ts";
 
-const dataDir = makeTempPath();
-const server = await startServer({ cfg: null, dataDir });
-const session = await WireSession.open(server);
-const address = `127.0.0.1:${server.port}`;
-afterAll(() => server.stop());
+const shell = (address: string, script: string) =>
+  runZoon(["shell", "-k", "-s", address], { input: script.replaceAll("; ", "\n") });
+const list = (dataDir: string, kind: string) =>
+  readdirSync(join(dataDir, "version-2")).filter((name) => name.startsWith(`${kind}.`))
+    .sort((one, other) => parseInt(one.split(".")[1], 16) - parseInt(other.split(".")[1], 16));
 
-function zoon(...words: string[]) {
-  return runProcessSync([binary, ...words]);
-}
-
-// Txn 1 opens the session.
-await session.create("/app", { data: "one" });
-await session.create("/app/config", { data: "a" });
-await session.create("/app/lock", { flags: createFlags.ephemeral });
-await session.setData("/app", "two");
-await session.delete("/app/config");
-
-test("at shows znodes as they were", () => {
-  const at = (...words: string[]) => zoon("at", ...words, "--data-dir", dataDir);
-  expect(at("0x4", "get", "/app").out).toBe("one\n");
-  expect(at("now", "get", "/app").out).toBe("two\n");
-  expect(at("0x4", "export", "/app")).toMatchObject({ code: 0, out: expect.stringContaining('"one"') });
-  expect(at("0", "ls", "/").out).toBe("[zookeeper]\n");
-  expect(JSON.parse(at("5", "ls", "--json", "/app").out).children).toEqual(["config", "lock"]);
-  expect(at("6", "exists", "/app/config")).toMatchObject({
-    code: 1,
-    err: "/app/config does not exist\n",
-  });
-  expect(at("1", "hour", "ago", "ls", "/")).toMatchObject({
-    code: 1,
-    err: expect.stringMatching(
-      /do not contain the state at 1 hour ago\. They cover 20.*\(zxid 0x0\) to 20.*\(zxid 0x6\)/,
-    ),
-  });
-  expect(at("soon", "ls", "/").code).toBe(2);
-  expect(at("ls", "/").err).toContain("the time or zxid comes first");
-});
-
-test("diff compares moments, files and ensembles", () => {
-  const diff = (...words: string[]) => zoon("diff", ...words, "--data-dir", dataDir);
-  const changes = [
-    "changed  /app  one -> two\n",
-    "deleted  /app/config  a\n",
-    "created  /app/lock  (ephemeral)\n",
-  ];
-  expect(diff("3", "now")).toEqual({ code: 1, out: changes.join(""), err: "" });
-  expect(diff("3", address, "/app").out).toBe(changes.join(""));
-  expect(diff(dataDir, address).code).toBe(0);
-  const snapshot = join(dataDir, "version-2", "snapshot.0");
-  expect(JSON.parse(diff("--json", snapshot, "2").out)).toMatchObject({
-    change: "created",
-    path: "/app",
-    before: null,
-  });
-  expect(diff("never", "now").code).toBe(2);
-});
-
-test("undelete puts a subtree back, with its parents and without ephemerals", async () => {
-  await session.create("/team", { data: "t" });
-  await session.create("/team/db", { data: "d" });
-  await session.create("/team/db/url", { data: "u" });
-  await session.create("/team/db/lock", { flags: createFlags.ephemeral });
-  for (const path of ["/team/db/lock", "/team/db/url", "/team/db", "/team"]) await session.delete(path);
-  const undelete = (...words: string[]) => zoon("undelete", ...words, "-s", address, "--data-dir", dataDir);
-  const planned = undelete("/team/db", "--dry-run").out.split("\n").slice(1, -1);
-  expect(planned).toEqual([
-    ...["to create  /team  t", "to create  /team/db  d", "to create  /team/db/url  u"],
-    "to advance counter  /team/db  1 -> 2  (2 writes)",
-    expect.stringMatching(/^plan [0-9a-f]{12}$/),
-    "3 to create, 1 to advance counter; nothing was written",
-  ]);
-  expect(undelete("/team/db", "--plan", "0123456789ab").code).toBe(1);
-  expect(undelete("/team/db", "--plan", planned[4].slice("plan ".length))).toMatchObject({
-    out: expect.stringMatching(/created {2}\/team\/db\/url\n3 created\n$/),
-    err: "zoon: counter advanced  /team/db\n",
-  });
-  expect((await session.getData("/team/db/url")).body.text).toBe("u");
-  expect((await session.getData("/team")).body.text).toBe("t");
-  expect(
-    undelete("/team", "--to", "/copy", "--json").out.split("\n").map((line) => line && JSON.parse(line).path),
-  )
-    .toEqual(["/copy", "/copy/db", "/copy/db/url", ""]);
-  expect(undelete("/app")).toMatchObject({
-    code: 1,
-    err: expect.stringContaining("have no deletion of /app"),
-  });
-});
-
-test("diff finds no difference between a server and its files, with quotas and data in the root", () => {
-  const shell = (...words: string[]) => expect(zoon("shell", "-s", address, ...words).code).toBe(0);
-  shell("setquota", "-n", "10", "/app");
-  shell("set", "/", "root");
-  shell("setAcl", "/", "world:anyone:cdrw");
-  for (const path of ["/", "/zookeeper", "/zookeeper/quota/app"]) {
-    expect(zoon("diff", dataDir, address, path)).toEqual({ code: 0, out: "", err: "" });
+test("at and history read the data of ZOON_SERVER, and not a forgotten ./zoon-data", async () => {
+  const cwd = makeTempDir();
+  {
+    await using forgotten = await startServer({ cfg: null, dataDir: join(cwd, "zoon-data") });
+    await shell(forgotten.address, "create /db forgotten");
   }
-  expect(zoon("diff", "3", address, "--data-dir", dataDir).out).toStartWith("changed  /  (empty) -> root");
+  await using server = await startServer();
+  await shell(server.address, "create /db current");
+  const env = { ZOON_SERVER: server.address, ZOOCFG: join(server.dataDir, "zoo.cfg") };
+  const read = async (words: string, more = {}) =>
+    (await runZoon(words, { cwd, env: { ...env, ...more } })).out;
+  expect(await read("at now get /db")).toBe("current\n");
+  expect(await read("history /db")).toContain("current");
+  expect(await read("at now get /db --data-dir zoon-data")).toBe("forgotten\n");
+  expect(await read("at now get /db", { ZOON_SERVER: undefined })).toBe("forgotten\n");
+  await server.stop();
+  expect(await read("at now get /db")).toBe("forgotten\n");
+});
+
+test("a time after the end of the logs is refused only if the newest log is missing", async () => {
+  const dataDir = makeTempDir();
+  for (const script of ["create /db 1", "set /db 2"]) {
+    await using server = await startServer({ dataDir });
+    await shell(server.address, script);
+    await server.stop();
+  }
+  const time = new Date().toISOString();
+  const at = (moment: string, directory = dataDir) =>
+    runZoon(["at", moment, "get", "/db", "--data-dir", directory]);
+  expect((await at(time)).out).toBe("2\n");
+
+  const [backup, restored] = [join(makeTempDir(), "backup"), makeTempDir()];
+  await runZoon(["backup", "save", dataDir, backup], { mustSucceed: true });
+  await runZoon(["backup", "restore", backup, restored], { mustSucceed: true });
+  expect((await at("now", restored)).out).toBe("2\n");
+  await using server = await startServer({ dataDir: restored });
+  await shell(server.address, "set /db 3");
+  expect((await at(new Date().toISOString(), restored)).out).toBe("3\n");
+
+  rmSync(join(dataDir, "version-2", list(dataDir, "log").at(-1)!));
+  const refusal = { code: 1, out: "", err: expect.stringContaining("lack the txns after 0x3") };
+  expect([await at(time), await at("now")]).toEqual([refusal, refusal]);
+  expect(await runZoon(["backup", "save", "--at", time, dataDir, "other"])).toMatchObject({ code: 1 });
+  expect((await at("0x3")).out).toBe("1\n");
+});
+
+test("undelete refuses if the newest log is missing, since that may have a later deletion", async () => {
+  const dataDir = makeTempDir();
+  for (const value of ["old", "new"]) {
+    await using server = await startServer({ dataDir });
+    await shell(server.address, `create /app ${value}; delete /app`);
+    await server.stop();
+  }
+  rmSync(join(dataDir, "version-2", list(dataDir, "log").at(-1)!));
+  await using other = await startServer();
+  expect(await runZoon(["undelete", "/app", "-s", other.address, "--data-dir", dataDir]))
+    .toMatchObject({ code: 1, err: expect.stringContaining("lack the txns after") });
 });

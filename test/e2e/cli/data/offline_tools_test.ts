@@ -1,6 +1,6 @@
 /** Tools for the files of a server, by the compiled executable and beside a running server. */
 import { afterAll, expect, test } from "bun:test";
-import { copyFileSync, cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary } from "../../../../packaging/executable/build.ts";
 import { runProcessSync, startProcess } from "../../../kit/processes/process.ts";
@@ -28,35 +28,6 @@ afterAll(() => server.stop());
 function zoon(...words: string[]) {
   return runProcessSync([binary, ...words]);
 }
-
-test("beside a zoo.cfg, the commands name the copy that they work on", () => {
-  const home = makeTempDir();
-  const copy = join(home, "version-2.rescue");
-  writeFileSync(join(home, "zoo.cfg"), `dataDir=${home}/live\nclientPort=0\n`);
-  cpSync(version2, copy, { recursive: true });
-  expect(zoon("backup", "repair", copy).out).toBe(`The data in ${copy} is intact: nothing was changed\n`);
-  expect(JSON.parse(zoon("backup", "repair", copy, "--json").out).directory).toBe(copy);
-  const bytes = readFileSync(log);
-  bytes[bytes.indexOf("/apple")] ^= 1;
-  writeFileSync(join(copy, "log.1"), bytes);
-  expect(zoon("backup", "repair", copy).out).toContain(`zoon backup save ${copy} FILE`);
-  expect(zoon("backup", "restore", "any.gz", copy).err).toContain(`${copy} already has data`);
-});
-
-test("history names every change of a znode, and no failed one", () => {
-  const { code, out } = zoon("history", "/app", "--data-dir", dataDir);
-  const changes = out.trim().split("\n").map((line) => line.split(/ {2,}/).slice(3).join(" "));
-  expect([code, changes]).toEqual([0, ["create /app one", "setData /app two", "setData /app three"]]);
-  const below = zoon("history", "/app", "--below", "--json", "--data-dir", dataDir).out.trim().split("\n");
-  expect(below.map((line) => JSON.parse(line)).map(({ kind, path }) => `${kind} ${path}`)).toEqual([
-    ...["create /app", "create /app/e", "setData /app", "setData /app", "delete /app/e"],
-  ]);
-  expect(JSON.parse(below[0]).session).toBe(`0x${session.id.toString(16)}`);
-  expect(below.map((line) => JSON.parse(line).sessionEnded)).toEqual([...Array(4), true]);
-  expect(zoon("history", "/app/e", "--data-dir", dataDir).out).toEndWith("/app/e  (its session ended)\n");
-  expect(zoon("history", "/apple", "--json", "--data-dir", dataDir).out).not.toContain("sessionEnded");
-  expect(zoon("history", "/none", "--data-dir", dataDir)).toMatchObject({ code: 1, out: "" });
-});
 
 test("txn-log repairs a damaged log, and the server loads the copy in its place", async () => {
   expect(zoon("txn-log", log).out).toContain("EOF reached after 8 txns.");
@@ -143,17 +114,6 @@ test("a repair that is killed leaves no half log that a server would load", asyn
   expect(readdirSync(directory).sort()).toEqual(["log.1", "log.1.fixed"]);
 });
 
-test("txn-log writes a copy that ends with a txn", () => {
-  const copy = join(makeTempPath());
-  copyFileSync(log, copy);
-  expect(zoon("txn-log", "--chop", "--zxid", "0x3", copy).out).toBe(
-    "Chopping at 3 new log has 3 records\n",
-  );
-  expect(zoon("txn-log", `${copy}.chopped3`).out).toContain("EOF reached after 3 txns.");
-  expect(zoon("txn-log", "--chop", "--zxid", "99", copy).code).toBe(1);
-  expect(zoon("txn-log", "--chop", copy).code).toBe(2);
-});
-
 test("snapshot shows znodes, their data and the sizes of subtrees", async () => {
   const ownDir = makeTempPath();
   const own = await startServer({ cfg: null, dataDir: ownDir, flags: ["--snap-count", "2"] });
@@ -175,34 +135,4 @@ test("snapshot shows znodes, their data and the sizes of subtrees", async () => 
   expect(JSON.parse(zoon("snapshot", "--json", file).out)[2].progname).toBe("SnapshotFormatter.java");
   expect(zoon("snapshot", join(files, "none")).code).toBe(2);
   expect(zoon("snapshot", join(files, "log.1")).code).toBe(1);
-});
-
-test("purge removes what three newer snapshots make superfluous, and shows it first", () => {
-  const purged = makeTempPath();
-  runProcessSync(["cp", "-r", dataDir, purged]);
-  const files = join(purged, "version-2");
-  for (const zxid of [5, 6, 7]) copyFileSync(join(files, "snapshot.0"), join(files, `snapshot.${zxid}`));
-  renameSync(join(files, "log.1"), join(files, "log.2"));
-  copyFileSync(join(files, "log.2"), join(files, "log.1"));
-  expect(zoon("purge", purged, "--dry-run").out.match(/Would remove/g)).toHaveLength(2);
-  expect(readdirSync(files)).toContain("snapshot.0");
-  expect(zoon("purge", purged).out.match(/^Removing file: .*\t.*(snapshot\.0|log\.1)$/gm)).toHaveLength(2);
-  expect(zoon("purge", purged)).toMatchObject({ code: 0, out: "" });
-  expect(zoon("purge", purged, "-n", "2").code).toBe(2);
-  expect(zoon("purge", makeTempPath()).code).toBe(1);
-});
-
-test("snapshot compare prints which subtrees differ in size, as Apache's tool", () => {
-  const later = join(makeTempPath());
-  expect(zoon("backup", "save", dataDir, later).code).toBe(0);
-  const { code, out } = zoon(
-    ...["snapshot", "compare", "-l", join(version2, "snapshot.0"), "-r", later, "-b", "0", "-n", "1"],
-  );
-  expect([code, out.split("\n\n")[2]]).toEqual([
-    0,
-    "Printing analysis for nodes difference larger than 0 bytes or node count difference larger than 1.\n" +
-    "Analysis for depth 0\nNode  found in both trees. Delta: 5 bytes, 1 descendants\n" +
-    "Analysis for depth 1\nNode /app found only in right tree. Descendant size: 5. Descendant count: 0\n" +
-    "Analysis for depth 2\nAll layers compared.\n",
-  ]);
 });

@@ -1,16 +1,13 @@
 /** A subtree as files: export, review, apply. `ZOON_TEST_SERVER` runs these tests against another server. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { listSubtree } from "../../../../cli/lib/subtrees/subtree.ts";
 import { connect, NoAuthError, type ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
-import { expectFailure } from "../../../kit/failure.ts";
 import { Chance } from "../../../kit/memory/chance.ts";
-import { runProcess } from "../../../kit/processes/process.ts";
 import { startProxy } from "../../../kit/network/proxy.ts";
 import { makeTempDir } from "../../../kit/processes/temporary.ts";
-import { runZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 import { imitateKeeper } from "../../../kit/network/keeper_imitation.ts";
 import { runShell, type TestServer, testServer, withoutReport } from "../../shell_harness.ts";
 
@@ -110,14 +107,6 @@ describe("an import writes nothing", () => {
     writeFiles("change", { a: "new", b: "new", c: "new", same: "old", "zknode.data": "old" });
   }
 
-  test("if its second znode is refused", async () => {
-    await plant("/refused");
-    await zk.setAcl("/refused/b", readOnly);
-    const { code, err } = await run("import -f /refused DIR/change");
-    expect([code, (await zk.getData("/refused/a")).text]).toEqual([1, "old"]);
-    expect(err).toMatch(/No permission to write \/refused\/b.*\nNothing was written\n/);
-  });
-
   test.each(["b", "same", "extra"])("if another client changes %s meanwhile", async (name) => {
     const root = `/raced-${name}`;
     await plant(root);
@@ -135,18 +124,6 @@ describe("an import writes nothing", () => {
     expect(await runRaced(script, () => run(script))).toEqual(silent);
     expect((await zk.exists("/twice/a"))!.version).toBe(1);
   });
-
-  test.each([".git/HEAD", "lost+found/.keep"])(
-    "with --delete from a source that has only %s",
-    async (file) => {
-      const name = `empty-${file.length}`;
-      await plant(`/${name}`);
-      writeFiles(name, { [file]: "x" });
-      const { code, err } = await run(`import -f --delete /${name} DIR/${name}`);
-      expect([code, err]).toEqual([2, expect.stringContaining("The source is empty")]);
-      expect((await zk.exists(`/${name}`))!.numChildren).toBe(4);
-    },
-  );
 
   test.each([
     ["a new znode", (root: string) => zk.create(`${root}/kill-switch`, "on")],
@@ -179,8 +156,6 @@ describe("an import writes nothing", () => {
 });
 
 describe("an ACL that differs from the JSON", () => {
-  const login = ["--auth", "digest:bob:secret"];
-
   async function plant(root: string): Promise<void> {
     for (const path of ["", "/other", "/pw"]) await zk.create(root + path, "old");
     const children = {
@@ -189,29 +164,6 @@ describe("an ACL that differs from the JSON", () => {
     };
     writeFileSync(join(directory, "acl.json"), toJson({ data: "old", children }));
   }
-
-  test("is drift, and only --acls applies it", async () => {
-    await plant("/acl");
-    const command = "import -f /acl DIR/acl.json";
-    const check = (flags = "") => run(`${command} --dry-run --exit-code ${flags}`, login);
-    expect((await check()).out).toContain(
-      "to replace data  /acl/pw  (everybody can read it)\n(3 bytes -> 7 bytes)\n" +
-        "to keep another ACL  /acl/pw  world:anyone:cdrwa, the source has auth::cdrwa\n",
-    );
-    expect((await check("--show-data")).out).toContain("+hunter2");
-    expect((await run(command, login)).err).toMatch(
-      /^These znodes keep an ACL.*--acls.*: \/acl\/other, \/acl\/pw\nNothing was written: .*: \/acl\/pw\n/,
-    );
-    expect((await run(`${command} --no-acls`, login)).err).toMatch(/^Everybody can read.*: \/acl\/pw\n$/);
-    expect([(await check()).code, (await check("--no-acls")).code]).toEqual([1, 0]);
-    expect(await run(`${command} --acls`)).toMatchObject({
-      code: 1,
-      err: expect.stringContaining("needs a login"),
-    });
-    expect((await runReported(`${command} --acls`, login)).err).toContain("ACL replaced  /acl/pw\n");
-    expect((await check()).code).toBe(0);
-    await expectFailure(zk.getData("/acl/pw"), "NOAUTH");
-  });
 
   test("shuts readers out before the data is written, and is taken back if that fails", async () => {
     await plant("/acl-raced");
@@ -254,107 +206,6 @@ test.each([true, false])(
     expect(keeper.closedAtWhoAmI).toBe(isRecognised ? 0 : 2);
   },
 );
-
-test.each(["digest:ci:hash:cdrwa,world:anyone:r", "world:everyone:r", "ip:localhost:r"])(
-  "an ACL entry that no server takes is refused before the first write, and by the dry run: %s",
-  async (entry) => {
-    writeFileSync(join(directory, "entry.json"), toJson({ children: { a: { acl: [entry] } } }));
-    for (const flag of ["--dry-run", ""]) {
-      const { code, err } = await runReported(`import ${flag} /entry DIR/entry.json`);
-      expect([code, err]).toEqual([
-        1,
-        expect.stringContaining("The ACL for /entry/a has an entry that is not"),
-      ]);
-    }
-  },
-);
-
-test("a large import says that it is not atomic and what it wrote, and a second run completes it", async () => {
-  const large = "x".repeat(400_000);
-  writeFiles("large", { a: large, b: large, c: large, "d/e": "1" });
-  await zk.create("/large/d", null, { acl: [{ ...readOnly[0], perms: 17 }], parents: true });
-  const { code, err } = await run("import -f /large DIR/large");
-  expect([code, Object.keys(await readAll("/large"))]).toEqual([1, ["", "/a", "/b", "/d"]]);
-  expect(err).toMatch(/^This import is not atomic.*up to \/large\/b: 2 created\. Run the import again/s);
-  await zk.setAcl("/large/d", [{ ...readOnly[0], perms: 31 }]);
-  expect(await run("import -f --if-different /large DIR/large\nexpect /large/d/e 1")).toEqual(silent);
-});
-
-test("an import joins a transaction, and allows for its earlier lines", async () => {
-  writeFiles("part", { a: "file" });
-  const lines =
-    "begin\nimport /joined/one DIR/part/\nimport /joined/two DIR/part/\nset /joined/one/a line\n" +
-    "create /joined/one/extra\nimport -f --delete /joined/one DIR/part/\n";
-  const failed = await run(`${lines}check /nope\ncommit`);
-  expect([failed.err, await zk.exists("/joined")]).toEqual([expect.stringContaining("Line 7 failed"), null]);
-  expect((await run(`${lines}commit`)).code).toBe(0);
-  expect(await readAll("/joined")).toEqual({
-    "": "",
-    "/one": "",
-    "/one/a": "file",
-    "/two": "",
-    "/two/a": "file",
-  });
-});
-
-test("the znodes of a directory get the ACL of their parent, and export says that it drops ACLs", async () => {
-  const login = ["--auth", "digest:bob:secret"];
-  writeFiles("private", { "a/b": "1" });
-  const { out, err } = await run(
-    "create /bobs x auth::cdrwa\nimport /bobs/conf DIR/private\ngetAcl /bobs/conf/a/b\nexport /bobs DIR/bobs/",
-    login,
-  );
-  expect(out).toEndWith("'digest,'bob:fyVmFCwVbTJYrznoSu1koqYEYF0=\n: cdrwa\n");
-  expect(err).toStartWith(
-    "Only JSON keeps ACLs. The directory omits them for /bobs, /bobs/conf, /bobs/conf/a and 1 more",
-  );
-  expect(readdirSync(join(directory, "bobs")).sort()).toEqual(["conf", "zknode.data"]);
-  expect(readFileSync(join(directory, "bobs/conf/a/b"), "utf8")).toBe("1");
-});
-
-test("--delete at the root spares /zookeeper", async () => {
-  writeFiles("root", { only: "1", "zookeeper/quota": "mine" });
-  const { out, err } = await run("import -f --delete --dry-run / DIR/root", ["--auth", "digest:bob:secret"]);
-  expect(out, err).toStartWith("to create  /only  1\n");
-  expect(out).not.toContain("/zookeeper");
-  expect((await run("import -f --delete /zookeeper DIR/root")).code).toBe(2);
-});
-
-test("diff compares an export with servers", async () => {
-  await run(
-    "create -p /drift/a 1\nexport /drift DIR/drift.json\nexport /drift DIR/drift/\ncp /drift /drift2",
-  );
-  await zk.create("/drift/live", null, { mode: "ephemeral" });
-  const diff = (file: string, ...path: string[]) =>
-    runZoon(["diff", join(directory, file), server.address, ...path]);
-  expect(await diff("drift.json", "/drift2")).toEqual(silent);
-  await zk.setData("/drift/a", "2");
-  const changed = { code: 1, out: "changed  /drift/a  1 -> 2\n", err: "" };
-  expect(await Promise.all([diff("drift.json"), diff("drift.json", "/drift/a"), diff("drift", "/drift")]))
-    .toEqual([changed, changed, changed]);
-});
-
-test("diff reads a pipe, and a directory that looks like a server's, and shows where long data differs", async () => {
-  const xml = (port: number) => `<config>\n${"  <same/>\n".repeat(20)}  <port>${port}</port>\n</config>\n`;
-  writeFiles("etc", { "zoo.cfg": "dataDir=/nowhere\n", "log.d/a": "1", "a.xml": xml(80) });
-  await run("import /etc DIR/etc\nexport /etc DIR/etc.json");
-  await zk.setData("/etc/a.xml", xml(81));
-  const results = await Promise.all(
-    ['<(cat "$1/etc.json")', '"$1/etc"'].map((side) =>
-      runProcess([
-        "bash",
-        "-c",
-        `"\${@:3}" diff ${side} "$2" /etc`,
-        "-",
-        directory,
-        server.address,
-        zoonBinary,
-      ])
-    ),
-  );
-  const out = expect.stringMatching(/^changed {2}\/etc\/a.xml\n@@ .*\n- {2}<port>80<.*\n\+ {2}<port>81</s);
-  expect(results).toEqual([{ code: 1, out, err: "" }, { code: 1, out, err: "" }]);
-});
 
 describe.each(["json", "directory"])("for random trees, an export as %s", (format) => {
   const names = [

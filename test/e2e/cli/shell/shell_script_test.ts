@@ -1,5 +1,5 @@
 /** Scripts of `zoon shell`, and what their exit codes promise. The guide's examples run in docs_test.ts. */
-import { beforeAll, describe, expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -50,19 +50,6 @@ function fileOf(content: string | Uint8Array): string {
 }
 
 describe("output that nobody takes", () => {
-  test.each(["", "--keep-going"])("a closed pipe cancels no write %s", async (flag) => {
-    const { path } = await fixture.zk.create("/piped", null, { sequential: true });
-    const { out } = await sh(`seq 200 | sed 's#^#create ${path}/#' | zoon shell ${flag} | head -1`);
-    expect([out, (await fixture.zk.exists(path))?.numChildren]).toEqual([`Created ${path}/1\n`, 200]);
-  });
-
-  test("a closed pipe does not stop an undelete", async () => {
-    await fixture.zk.create("/lost");
-    await Promise.all(Array.from({ length: 6_000 }, (_, at) => fixture.zk.create(`/lost/${at}`)));
-    await sh(`zoon shell deleteall /lost && zoon undelete /lost --data-dir ${fixture.server.dataDir} | true`);
-    expect((await fixture.zk.exists("/lost"))?.numChildren).toBe(6_000);
-  });
-
   test.skipIf(!existsSync("/dev/full"))("a full disk gives the cause and 1, and stops a script", async () => {
     await fixture.zk.create("/kept", "x");
     const commands = ["shell export /kept", "shell ls -R /", "status", "--version", "watch /kept --help"];
@@ -78,37 +65,6 @@ describe("output that nobody takes", () => {
       });
     }
     expect(await textOf("/kept")).toBe("x");
-  });
-});
-
-describe("words that would be misread", () => {
-  beforeAll(() => fixture.zk.create("/word", "old"));
-
-  test("-s HOST after the command is refused with both spellings, and --server works there", async () => {
-    for (const command of ["get", "set"]) {
-      const { code, err } = await runShell([command, "/word", "-s", fixture.server.address], {
-        env: { ZOON_SERVER: "" },
-      });
-      expect(code).toBe(2);
-      expect(err).toContain(`zoon shell -s ${fixture.server.address} ${command} /word\n`);
-      expect(err).toContain(`zoon shell ${command} /word --server ${fixture.server.address}\n`);
-    }
-    expect((await runShell(["get", "/word", "--server", fixture.server.address])).out).toBe("old\n");
-  });
-
-  test("-h in place of data writes nothing and says so", async () => {
-    expect(await run(["set", "/word", "-h"])).toMatchObject({ code: 2, out: "" });
-    expect((await run(["create", "/word/p", "-p"])).err).toStartWith("-p is read as a flag");
-    expect((await run(["set", "--", "/word", "-h"])).code).toBe(0);
-    expect(await textOf("/word")).toBe("-h");
-  });
-
-  test("zoon names the shell for the shell's commands", async () => {
-    expect(await sh("zoon get /a")).toEqual({
-      code: 2,
-      out: "",
-      err: "zoon: get is a command of the shell: zoon shell get /a\n",
-    });
   });
 });
 
@@ -128,11 +84,6 @@ test("exists, expect and wait end with 1 for no, and with 3 if they could not as
   expect((await runShell(["-s", dead, "--timeout", "300ms", "--wait-for-connection", "quit"])).code).toBe(1);
 });
 
-test("a digest with a password in place of its hash gets one warning", async () => {
-  const { err } = await run(["create", "/plain-digest", "x", "world:anyone:cdrwa,digest:bob:secret:cdrwa"]);
-  expect(err.match(/An ACL entry/g)).toHaveLength(1);
-});
-
 test("a server that is silent does not keep a command from the others", async () => {
   const silent = createServer((socket) => socket.on("error", () => {}).resume());
   await new Promise<void>((done) => silent.listen(0, "127.0.0.1", done));
@@ -143,66 +94,6 @@ test("a server that is silent does not keep a command from the others", async ()
   expect(clients.map((client) => client.server)).toEqual(clients.map(() => fixture.server.address));
   await Promise.all(clients.map((client) => client.close()));
   silent.close();
-});
-
-describe("a file", () => {
-  test("with a mistake in line 3 writes nothing", async () => {
-    const file = fileOf("create /one\ncreate /two\ncraete /three\n");
-    const { code, err } = await run(["-f", file]);
-    expect([code, await fixture.zk.exists("/one")]).toEqual([2, null]);
-    expect(err).toStartWith(`${file}, line 3: Command not found craete`);
-  });
-
-  test("is only parsed by --check, without a server", async () => {
-    const dead = `127.0.0.1:${await freePort()}`;
-    expect(await runShell(["-s", dead, "--check", "-f", fileOf("create /a\n")])).toEqual({
-      code: 0,
-      out: "",
-      err: "",
-    });
-  });
-
-  test("may be saved on Windows, and so may that of an import", async () => {
-    const utf16 = (text: string) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le");
-    expect((await run(["-f", fileOf(utf16("# zoë\nset -p /windows/a zoë\n"))])).code).toBe(0);
-    const { out } = await run(["export", "/windows"]);
-    expect((await run(["import", "/windows/b", fileOf(utf16(out))])).code).toBe(0);
-    expect([await textOf("/windows/a"), await textOf("/windows/b/a")]).toEqual(["zoë", "zoë"]);
-  });
-
-  test("carries any bytes from one znode to another", async () => {
-    const bytes = Uint8Array.from({ length: 100_000 }, (_, at) => at * 7);
-    await fixture.zk.create("/bytes", bytes);
-    expect((await run(["--var", "to=/bytes/a b", "-f", fileOf("v = get /bytes\ncreate $to $v")])).code).toBe(
-      0,
-    );
-    expect((await fixture.zk.getData("/bytes/a b")).data).toEqual(bytes);
-  });
-});
-
-describe("a transaction", () => {
-  test("is one txn, and sets its variables at commit", async () => {
-    const { out } = await run([], {
-      input: "begin\ncreate /t\nx = create -s /t/n-\nset /t v\ncommit\necho $x ${x.version}\n",
-    });
-    expect(out).toBe("Created /t\n/t/n-0000000000 0\n");
-    expect((await fixture.zk.exists("/t/n-0000000000"))?.czxid).toBe((await fixture.zk.exists("/t"))!.mzxid);
-  });
-
-  test("names the line at fault, and writes nothing", async () => {
-    const { code, out, err } = await run(["--json"], { input: "begin\ncreate /u\ncheck /t 7\ncommit\n" });
-    expect([code, await fixture.zk.exists("/u")]).toEqual([1, null]);
-    expect(err).toStartWith("version No is not valid : /t\n");
-    expect(err).toEndWith("Stopped at line 3: check /t 7\n");
-    expect(JSON.parse(out.split("\n")[1]).error).toMatchObject({ code: "BADVERSION", line: 3 });
-  });
-
-  test("without a commit is a failure", async () => {
-    expect([(await run([], { input: "begin\ncreate /u\n" })).code, await fixture.zk.exists("/u")]).toEqual([
-      1,
-      null,
-    ]);
-  });
 });
 
 test("--keep-going and --pipeline print and write the same as if each line waited for the one before", async () => {
@@ -320,6 +211,17 @@ describe("wait", () => {
     expect([(await child.ended).code, child.err]).toEqual([0, ""]);
   });
 
+  test("wait waits for a server that is not up yet", async () => {
+    const port = await freePort();
+    const waiting = startZoon(["shell", "-s", `127.0.0.1:${port}`, "wait", "/zookeeper", "--timeout", "50s"]);
+    await until("the shell to say that it waits", () => waiting.err !== "");
+    const late = await startOwnServer({ clientPort: port });
+    const { code } = await waiting.ended;
+    await late.stop();
+    expect(code).toBe(0);
+    expect(waiting.err).toContain("Waiting for a server");
+  });
+
   test("does not poll", async () => {
     const before = await received(fixture.server);
     expect((await run(["wait", "/never", "--timeout", "700ms"])).code).toBe(1);
@@ -345,37 +247,6 @@ describe("wait", () => {
 
 test("zoon watch --timeout ends with 124 if nothing changed", async () => {
   expect(await sh("zoon watch /quiet --once --timeout 1s")).toMatchObject({ code: 124, out: "" });
-});
-
-test("edit and mv change only what was meant", async () => {
-  await run(["create", "-t", "10m", "/lease", "pw"]);
-  expect((await run(["edit", "/lease"], { env: { VISUAL: "echo >>" } })).out).toBe("Nothing changed\n");
-  await run(["edit", "/lease"], { env: { VISUAL: "echo 2 >>" } });
-  await run(["create", "-c", "/lease/box"]);
-  expect(await run(["mv", "/lease", "/moved"])).toMatchObject({ code: 0, out: "" });
-  expect(JSON.parse((await run(["export", "/moved"])).out).znode).toEqual({
-    data: "pw2",
-    ttlMs: 600_000,
-    children: { box: { container: true } },
-  });
-});
-
-test("set -p, create --if-missing, ls -1, du and deleteall of several paths", async () => {
-  const script = `set -p /du/a/x 12345
-    set -p /du/a/x 123
-    create --if-missing /du/a other
-    create --if-missing /du/b 1234567
-    ls -1 /du
-    du /du
-    deleteall --dry-run /du/a /du/b
-    deleteall /du/a/x /du/a /du/nope /du/b`;
-  expect(await run(["-k"], { input: script })).toEqual({
-    code: 1,
-    out: "Created /du/b\na\nb\n10\t4\t/du\n7\t1\t/du/b\n3\t2\t/du/a\n/du/a\n/du/a/x\n/du/b\n",
-    err: `Dry run on ${fixture.server.address}, without a chroot\n` +
-      "Node does not exist: /du/nope\nFailed at line 8: deleteall /du/a/x /du/a /du/nope /du/b\n1 of 8 lines failed\n",
-  });
-  expect((await fixture.zk.getChildren("/du")).children).toEqual([]);
 });
 
 test("the library creates parents and deletes subtrees, also while others do the same", async () => {

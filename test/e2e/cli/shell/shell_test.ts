@@ -3,9 +3,10 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { createServer } from "node:net";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
-import { type RunOptions, runProcess } from "../../../kit/processes/process.ts";
-import { startZoon } from "../../../kit/processes/zoon.ts";
+import { runProcess, runProcessSync } from "../../../kit/processes/process.ts";
+import { startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 import { haveApache, runShell as runAny, type TestServer, testServer } from "../../shell_harness.ts";
+import { unshare } from "../../../kit/processes/namespaces.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
@@ -29,38 +30,13 @@ const run = (...words: string[]) => runAny(["-s", server.address, ...words]);
 async function script(
   name: string,
   lines: readonly string[],
-  flags: readonly string[] = [],
-  options?: RunOptions,
+  flags: readonly string[],
 ) {
   await zk.create(`${base}/${name}`, null);
   return await runAny(["-s", `${server.address}${base}/${name}`, ...flags], {
-    ...options,
     input: lines.map((line) => `${line}\n`).join(""),
   });
 }
-
-describe("one command", () => {
-  test("prints its result on stdout and nothing else, and exits 0", async () => {
-    expect(await run("create", `${base}/one`, "two words")).toEqual({
-      code: 0,
-      out: `Created ${base}/one\n`,
-      err: "",
-    });
-    expect(await run("get", `${base}/one`)).toEqual({ code: 0, out: "two words\n", err: "" });
-    expect(await run("set", `${base}/one`, '"quoted"')).toEqual({ code: 0, out: "", err: "" });
-    expect((await run("get", "-s", `${base}/one`)).out).toMatch(
-      /^"quoted"\ncZxid = 0x[0-9a-f]+\nctime = .+\nmZxid = .+\nmtime = .+\npZxid = .+\ncversion = 0\ndataVersion = 1\naclVersion = 0\nephemeralOwner = 0x0\ndataLength = 8\nnumChildren = 0\n$/,
-    );
-  });
-
-  test("exits 1 with Apache's sentence when it is refused", async () => {
-    expect(await run("get", `${base}/missing`)).toEqual({
-      code: 1,
-      out: "",
-      err: `Node does not exist: ${base}/missing\n`,
-    });
-  });
-});
 
 describe("an unreachable server", () => {
   test("is named with the reason, for every server tried, in bounded time", async () => {
@@ -87,104 +63,13 @@ describe("an unreachable server", () => {
   });
 });
 
-describe("a script", () => {
-  test("runs its lines in order, with quotes, escapes and comments", async () => {
-    const { code, out, err } = await script("lines", [
-      "# a comment",
-      "",
-      String.raw`create /a "two\twords \x41"`,
-      "get /a",
-      "create '/b c' x",
-      String.raw`get /b\ c`,
-      'set /a {"x":1}',
-      "get /a",
-    ]);
-    expect({ code, err }).toEqual({ code: 0, err: "" });
-    expect(out).toBe('Created /a\ntwo\twords A\nCreated /b c\nx\n{"x":1}\n');
-  });
+// The number is also an IPv4 address, so the command gets a network without routes.
+const hasOwnNetwork = Bun.which("unshare") !== null &&
+  runProcessSync([...unshare("--net"), "true"]).code === 0;
 
-  test("stops at the first failing command with exit 1 and says where", async () => {
-    const result = await script("stops", ["create /a", "get /nope", "create /b"]);
-    expect(result).toEqual({
-      code: 1,
-      out: "Created /a\n",
-      err: "Node does not exist: /nope\nStopped at line 2: get /nope\n",
-    });
-  });
-
-  test("continues with --keep-going and still exits 1", async () => {
-    const result = await script("keeps", ["get /nope", "create /b"], ["--keep-going"]);
-    expect(result).toEqual({
-      code: 1,
-      out: "Created /b\n",
-      err: "Node does not exist: /nope\nFailed at line 1: get /nope\n1 of 2 lines failed\n",
-    });
-  });
-
-  test("ends at quit", async () => {
-    expect((await script("quits", ["create /a", "quit", "create /b"])).out).toBe("Created /a\n");
-  });
-
-  test("prints watch events before the answer of the command that caused them", async () => {
-    const { out } = await script("watches", [
-      "create /a",
-      "get -w /a",
-      "set /a x",
-      "set /a y",
-      "stat -w /b",
-      "create /b",
-      "ls -w /",
-      "delete /b",
-    ], ["--keep-going"]);
-    const event = (type: string, path: string) =>
-      new RegExp(
-        `\n\nWATCHER::\n\nWatchedEvent state:SyncConnected type:${type} path:${path} zxid: -?\\d+\n`,
-      );
-    expect(out).toMatch(event("NodeDataChanged", "/a"));
-    expect(out.split("NodeDataChanged").length).toBe(2);
-    expect(out).toMatch(event("NodeCreated", "/b"));
-    expect(out).toMatch(event("NodeChildrenChanged", "/"));
-    expect(out.indexOf("NodeCreated")).toBeLessThan(out.indexOf("Created /b"));
-  });
-
-  test("sets ACLs of a whole subtree and adds ids", async () => {
-    const { out, err, code } = await script("acl", [
-      "create /a",
-      "create /a/b",
-      "addauth digest bob:secret",
-      "whoami",
-      "setAcl -R /a auth::cdrwa",
-      "getAcl /a/b",
-      "setAcl -s -v 1 /a world:anyone:r",
-      "set /a x",
-    ]);
-    expect(out).toMatch(
-      /^Created \/a\nCreated \/a\/b\nAuth scheme: User\n(ip: \S+\ndigest: bob|digest: bob\nip: \S+)\n'digest,'bob:.+\n: cdrwa\ncZxid/,
-    );
-    expect(out).toContain("aclVersion = 2\n");
-    expect(err).toMatch(
-      /^Insufficient permission : \/a\nNo permission to write \/a; .+\nStopped at line 8: set \/a \*\*\*\n$/,
-    );
-    expect(code).toBe(1);
-    // Opened again, so that the end of this test can delete it.
-    const bob = await connect(server.address, { auth: [{ scheme: "digest", auth: "bob:secret" }] });
-    for (const path of ["/a", "/a/b"]) {
-      const open = [{ scheme: "world", id: "anyone", perms: 31 }];
-      await bob.setAcl(`${base}/acl${path}`, open).catch(() => {});
-    }
-    await bob.close();
-  });
-
-  test("closes and connects again", async () => {
-    const { out, err, code } = await script("connect", ["close", "ls /", "connect", "ls /"], [
-      "--keep-going",
-    ]);
-    expect({ out, err, code }).toEqual({
-      out: "[]\n",
-      err: "Not connected\nFailed at line 2: ls /\n1 of 4 lines failed\n",
-      code: 1,
-    });
-  });
+test.skipIf(!hasOwnNetwork)("a port in place of a host is pointed out", async () => {
+  const { err } = await runProcess([...unshare("--net"), zoonBinary, "shell", "-s", "2183", "ls", "/"]);
+  expect(err).toContain("write 127.0.0.1:2183");
 });
 
 describe("SIGINT", () => {
@@ -199,52 +84,6 @@ describe("SIGINT", () => {
     child.signal("SIGINT");
     expect(await child.ended).toMatchObject({ code: 130 });
     expect(await zk.exists(path)).toBeNull();
-  });
-});
-
-describe("quotas", () => {
-  const path = `${base}/quota`;
-
-  test("are set, listed, changed and deleted", async () => {
-    await zk.create(path, "12345");
-    await zk.create(`${path}/child`, null);
-    const result = await runAny(["-s", server.address, "--keep-going"], {
-      input: [
-        `setquota -n 1 ${path}`,
-        `listquota ${path}`,
-        `setquota -B 1000 ${path}`,
-        `setquota -n 5 ${path}/child`,
-        `delquota -n ${path}`,
-        `listquota ${path}`,
-        `delquota ${path}`,
-        `listquota ${path}`,
-        `delquota ${path}`,
-        `setquota -n 5 ${path}/nope`,
-        `setquota -n 5 ${path}/child`,
-        `setquota -n 5 ${path}`,
-        `delquota ${path}/child`,
-        "",
-      ].join("\n"),
-    });
-    expect(result.out).toBe(
-      "[Warning]: the count quota you create is less than the existing count:2\n" +
-        `Output quota for ${path} count=1,bytes=-1=;byteHardLimit=-1;countHardLimit=-1\n` +
-        `Output stat for ${path} count=2,bytes=5\n` +
-        "[Warning]: the count quota you create is less than the existing count:2\n" +
-        `Output quota for ${path} count=-1,bytes=-1=;byteHardLimit=1000;countHardLimit=-1\n` +
-        `Output stat for ${path} count=2,bytes=5\n` +
-        `Quota does not exist for ${path}\n`,
-    );
-    const limits = `/zookeeper/quota${path}/zookeeper_limits`;
-    expect(result.err.replace(/^Failed at line .*\n/gm, "")).toBe(
-      `absolute path is ${limits}\n` +
-        `${path}/child has a parent ${path} which has a quota\n` +
-        `absolute path is ${limits}\n` +
-        `absolute path is ${limits}\nquota for ${path} does not exist.\n` +
-        `${path}/nope does not exist.\n` +
-        `${path} has a child ${path}/child which has a quota\n4 of 13 lines failed\n`,
-    );
-    expect(await zk.exists(`/zookeeper/quota${base}`)).toBeNull();
   });
 });
 

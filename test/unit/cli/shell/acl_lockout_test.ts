@@ -1,5 +1,8 @@
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { ImportServer } from "../lib/subtrees/imports.ts";
+import { MemoryServer } from "../memory_server.ts";
+import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
+import { shellOn } from "./shell_on.ts";
 
 test.each([
   "digest:bob:secret:cdrwa",
@@ -26,22 +29,32 @@ test.each([
   },
 );
 
-test.each(["world:anyone:r", "world:anyone:cdrwa,digest:bob:secret:r"])(
-  "a script sets the ACL %s",
-  async (acl) => {
-    const server = await new ImportServer().plant({ "/db": ["x"] });
-    expect((await server.run(`setAcl /db ${acl}`)).code).toBe(0);
-    expect(server.read()).toEqual({ "/db": ["x", acl] });
-  },
-);
+describe.each([
+  "digest:bob:secret:cdrwa",
+  "digest:bob:x:cdrwa",
+  "world:anyone:r,digest:bob:secret:cdrwa",
+  "x509:bob:cdrwa",
+  "world:anyone:",
+])("the ACL %s, which locks everybody out,", (acl) => {
+  const lines = [`setAcl /a ${acl}`, `setAcl -R /a ${acl}`, `create /a/b x ${acl}`];
 
-test("a user's name may have a blank inside, but not at its edge", async () => {
-  const server = await new ImportServer().plant({ "/db": ["x"] });
-  const setFor = (user: string) =>
-    server.run(`setAcl /db "world:anyone:cdrwa,digest:${user}:RYbu6l5aZwqon8VWmkcGvezdzfc=:r"`);
-  for (const user of [" ann", "ann "]) {
-    expect(await setFor(user)).toMatchObject({ code: 2, err: expect.stringContaining("Remove that blank") });
-  }
-  expect(server.read()).toEqual({ "/db": ["x"] });
-  expect((await setFor("ann lee")).code).toBe(0);
+  test.each(lines)("is refused at the prompt: %s", async (line) => {
+    const tree = new FakeTree().add("/a");
+    const { run, seen } = shellOn(fakeZooKeeper(tree), { source: "prompt" });
+    expect([await run(line), tree.requests]).toEqual([2, []]);
+    expect(seen.err).toMatch(/^.*lets nobody in.*\nNothing was written, since only the super user .*\n$/);
+    expect(seen.err).not.toContain("secret");
+  });
+});
+
+test.each([
+  ["world:anyone:r", /^$/],
+  ["world:anyone:,ip:127.0.0.1:cdrwa", /^$/],
+  ["world:anyone:cdrwa,digest:bob:secret:r", /^An ACL entry lets nobody in: [^.]*\n$/],
+])("the prompt sets the ACL %s, which is intended or can be corrected", async (acl, warning) => {
+  const client = await new MemoryServer().connect();
+  await client.create("/a");
+  const { run, seen } = shellOn(client, { source: "prompt" });
+  expect([await run(`setAcl /a ${acl}`), (await client.exists("/a"))?.aversion]).toEqual([0, 1]);
+  expect(seen.err).toMatch(warning);
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { quoteWord } from "../../../../cli/shell/quoting.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
+import { Chance } from "../../../kit/memory/chance.ts";
 
 const texts = (line: string) => splitLine(line).words.map((word) => word.text);
 
@@ -79,4 +80,15 @@ test("quoteWord() gives what splitLine() reads back, bare and in either quote", 
     expect(splitLine(quoteWord(text, '"')).words[0].text).toBe(text);
   }
   expect(splitLine(quoteWord("/a b", "'")).words[0].text).toBe("/a b");
+});
+
+test("bare JSON arrives byte for byte", () => {
+  const pieces = [..."\\\"x64u$\n#;'é", "\\x41", "$v"];
+  for (let seed = 1; seed <= 2_000; seed++) {
+    const chance = new Chance(seed);
+    const json = JSON.stringify({
+      a: Array.from({ length: chance.whole(0, 8) }, () => chance.pick(pieces)).join(""),
+    });
+    expect(splitLine(json).words.map(({ text }) => text)).toEqual([json]);
+  }
 });

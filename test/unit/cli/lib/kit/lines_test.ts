@@ -35,3 +35,27 @@ describe("a script for the shell", () => {
     expect(error.message).toBe("the script is not UTF-8, at line 1 or later: save it as UTF-8");
   });
 });
+
+describe("decodeLines()", () => {
+  async function split(...chunks: string[]): Promise<string[]> {
+    async function* bytes() {
+      for (const chunk of chunks) yield await Promise.resolve(new TextEncoder().encode(chunk));
+    }
+    return await Array.fromAsync(decodeLines(bytes()));
+  }
+
+  test("joins lines over chunks, drops CR, and takes a last line without an end", async () => {
+    expect(await split("ls", " /\r\nget", " /a\n\nquit")).toEqual(["ls /", "get /a", "", "quit"]);
+    expect(await split()).toEqual([]);
+    expect(await split("a\n")).toEqual(["a"]);
+  });
+
+  test("joins a character cut in two", async () => {
+    const euro = new TextEncoder().encode("€\n");
+    async function* bytes() {
+      yield await Promise.resolve(euro.subarray(0, 1));
+      yield euro.subarray(1);
+    }
+    expect(await Array.fromAsync(decodeLines(bytes()))).toEqual(["€"]);
+  });
+});
