@@ -14,6 +14,8 @@ import { type Finished, runProcess } from "../processes/process.ts";
 import { makeTempDir } from "../processes/temporary.ts";
 import type { Case, Scene } from "./transcript.ts";
 
+const address = "memory.invalid:2181";
+
 /** A word in which `sh` expands nothing. */
 const word = /(?:[^\s'"\\$`|&;<>()*?[{#~]|'[^']*')+/g;
 const plainCall = new RegExp(`^zoon shell(?: ${word.source})*$`);
@@ -25,10 +27,10 @@ export function runsInMemory({ setUp, steps }: Case): boolean {
 
 export function openMemoryScene(): Scene {
   const server = new MemoryServer(["extendedTypesEnabled=true"]);
-  const variables = { ZOON_SERVER: "memory.invalid:2181", PWD: makeTempDir(), XDG_STATE_HOME: makeTempDir() };
+  const variables = { ZOON_SERVER: address, PWD: makeTempDir(), XDG_STATE_HOME: makeTempDir() };
   const home = process.cwd();
   process.chdir(variables.PWD);
-  Object.assign(process.env, variables);
+  process.env.XDG_STATE_HOME = variables.XDG_STATE_HOME;
   return {
     variables,
     run: (command, input) =>
@@ -60,7 +62,9 @@ async function runShell(server: MemoryServer, words: readonly string[], stdin: s
     });
   }
   spies.defer(() => void (process.exitCode = 0));
-  const { out, err, exitCode } = await run([defineShellCommand()], words, "zoon: ");
+  // A process reads ZOON_SERVER only once, so a flag names the server. `--as-zkcli` must come first.
+  const withServer = words.toSpliced(words[1] === "--as-zkcli" ? 2 : 1, 0, "-s", address);
+  const { out, err, exitCode } = await run([defineShellCommand()], withServer, "zoon: ");
   // The command calls `process.exit` in the next event-loop turn.
   await nextTurn();
   return { out: printed.out + out, err: printed.err + err, code: exitCode ?? Number(process.exitCode ?? 0) };
