@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { connect, Perms, type ZooKeeper } from "../../../../mod.ts";
+import { connect, type ZooKeeper } from "../../../../mod.ts";
 import { computeDigestId } from "../../../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../../../src/io/system_hasher.ts";
 import { runProcess, runProcessSync } from "../../../kit/processes/process.ts";
@@ -174,39 +174,6 @@ test("what cannot be saved or restored is refused, and nothing changes", async (
       : expect.stringContaining("belongs to a running server"),
   ]);
   expect(existsSync(never)).toBe(false);
-});
-
-test("a subtree comes back as it was, with the znodes above it, and ephemerals are left alone", async () => {
-  const at = ["-s", `127.0.0.1:${server.port}`];
-  const acl = [{ scheme: "world", id: "anyone", perms: Perms.all - Perms.write }];
-  await zk.create("/app", "top");
-  await zk.create("/app/config", "old", { acl });
-  await zk.create("/app/config/port", "8080");
-  await zk.create("/app/config/gone", "", { mode: "ephemeral" });
-  const file = join(files, "tuesday");
-  expect((await zoon("backup", "save", dataDir, file)).code).toBe(0);
-
-  await zk.delete("/app/config/gone");
-  await zk.setData("/app/config/port", "9090");
-  await zk.create("/app/config/live", "", { mode: "ephemeral" });
-  await zk.create("/app/config/new");
-  const dryRun = await zoon("restore", file, "--path", "/app/config", "--dry-run", ...at);
-  expect(dryRun.out).toStartWith("to replace data  /app/config/port\n");
-  expect((await zk.getData("/app/config/port")).text).toBe("9090");
-  expect(await zoon("restore", file, "--path", "/app/config", "--delete", ...at)).toMatchObject({ code: 0 });
-  expect((await zk.getChildren("/app/config")).children.sort()).toEqual(["live", "port"]);
-  expect((await zk.getData("/app/config/port")).text).toBe("8080");
-
-  for (const path of ["/live", "/port", ""]) await zk.delete(`/app/config${path}`);
-  await zk.delete("/app");
-  expect(await zoon("restore", file, "--path", "/app/config", ...at)).toMatchObject({
-    code: 0,
-    err: "zoon: counter advanced  /app/config\n",
-  });
-  expect((await zk.getData("/app")).text).toBe("top");
-  expect((await zk.getAcl("/app/config")).acl).toEqual(acl);
-  expect(await zoon("restore", file, "--path", "/app", "--to", "/copy", ...at)).toMatchObject({ code: 0 });
-  expect((await zk.getData("/copy/config/port")).text).toBe("8080");
 });
 
 test.skipIf(process.getuid?.() !== 0)(

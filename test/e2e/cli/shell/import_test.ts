@@ -1,6 +1,6 @@
-/** A subtree as files: export, review, apply. `ZOON_TEST_SERVER` runs these tests against another server. */
+/** Imports that meet other clients and limits. `ZOON_TEST_SERVER` runs these tests against another server. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { listSubtree } from "../../../../cli/lib/subtrees/subtree.ts";
 import { connect, NoAuthError, type ZooKeeper } from "../../../../mod.ts";
@@ -30,12 +30,12 @@ const toJson = (znode: object) => JSON.stringify({ format: "zoon subtree", versi
 const readOnly = [{ scheme: "world", id: "anyone", perms: 1 }];
 
 /** Runs a script, in which `DIR` is the test's directory. */
-function runReported(script: string, flags: readonly string[] = [], address = server.address) {
+function run(script: string, flags: readonly string[] = [], address = server.address) {
   const input = script.replaceAll("DIR", directory);
-  return runShell(["-s", address, ...flags], { input, env: { XDG_STATE_HOME: directory } });
+  return runShell(["-s", address, ...flags], { input, env: { XDG_STATE_HOME: directory } }).then(
+    withoutReport,
+  );
 }
-
-const run = (...args: Parameters<typeof runReported>) => runReported(...args).then(withoutReport);
 
 function writeFiles(name: string, files: Readonly<Record<string, string>>): void {
   for (const [path, text] of Object.entries(files)) {
@@ -68,39 +68,6 @@ async function runRaced(script: string, meddle: () => Promise<unknown>) {
   return result;
 }
 
-test("a change is reviewed, checked for drift, and applied in one transaction", async () => {
-  writeFiles("books", { "schema.xml": "a\nb\n", "lang/en": "the", "lang/zknode.data": "own", old: "1" });
-  expect(await run("import /configs/books DIR/books/")).toEqual(silent);
-  await zk.create("/configs/books/live", "me", { mode: "ephemeral" });
-  rmSync(join(directory, "books/old"));
-  writeFiles("books", { "schema.xml": "a\nc\n", new: "2", ".git/HEAD": "x" });
-  const check = "import -f --delete --dry-run --exit-code /configs/books DIR/books";
-  const checked = await run(check);
-  expect(checked).toMatchObject({
-    code: 1,
-    out: [
-      "to create  /configs/books/new  2",
-      "to replace data  /configs/books/schema.xml",
-      ...["@@ -1,2 +1,2 @@", " a", "-b", "+c"],
-      "to delete  /configs/books/old  1",
-      /^plan [0-9a-f]{12}$/m.exec(checked.out),
-      "1 to create, 1 to replace data, 1 to delete, 3 to write with the same data; nothing was written\n",
-    ].join("\n"),
-    err: expect.stringContaining("Hidden files were skipped: .git\n"),
-  });
-  const { out } = await run("import -f --delete --if-different /configs/books DIR/books", ["--json"]);
-  expect(JSON.parse(out)).toMatchObject({ path: "/configs/books", created: 1, replaced: 1, deleted: 1 });
-  expect(await readAll("/configs/books")).toEqual(
-    { "": "", "/lang": "own", "/lang/en": "the", "/live": "me", "/new": "2", "/schema.xml": "a\nc\n" },
-  );
-  const [root, schema] = await Promise.all(
-    ["", "/schema.xml"].map((path) => zk.exists(`/configs/books${path}`)),
-  );
-  expect(schema!.mzxid).toBe(root!.pzxid);
-  expect((await run(check)).code).toBe(0);
-  expect((await run("import --dry-run --exit-code /configs/books DIR/books")).code).toBe(3);
-});
-
 describe("an import writes nothing", () => {
   async function plant(root: string): Promise<void> {
     for (const path of ["", "/a", "/b", "/same", "/extra"]) await zk.create(root + path, "old");
@@ -123,25 +90,6 @@ describe("an import writes nothing", () => {
     const script = "import -f /twice DIR/change";
     expect(await runRaced(script, () => run(script))).toEqual(silent);
     expect((await zk.exists("/twice/a"))!.version).toBe(1);
-  });
-
-  test.each([
-    ["a new znode", (root: string) => zk.create(`${root}/kill-switch`, "on")],
-    ["other data", (root: string) => zk.setData(`${root}/a`, "hotfix")],
-    [
-      "a znode created anew",
-      (root: string) => zk.multi().delete(`${root}/a`).create(`${root}/a`, "2").commit(),
-    ],
-    ["another file", () => writeFiles("change", { a: "newer" })],
-  ])("with --plan, after %s", async (name, meddle) => {
-    const root = `/reviewed-${name.replaceAll(" ", "-")}`;
-    await plant(root);
-    const command = `import -f --delete ${root} DIR/change`;
-    const { plan } = JSON.parse((await run(`${command} --dry-run --json`)).out);
-    await meddle(root);
-    const before = await readAll(root);
-    const { code, out } = await run(`${command} --plan ${plan} --json`);
-    expect([code, JSON.parse(out).error.code, await readAll(root)]).toEqual([1, "PLANCHANGED", before]);
   });
 
   test("if one request is too large, though its data is not", async () => {

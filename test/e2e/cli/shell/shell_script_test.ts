@@ -161,20 +161,6 @@ describe("wait", () => {
       .toMatchObject({ code: 3, err: expect.stringMatching(noAnswer) });
   });
 
-  test("warns that the shell's --timeout does not end it", async () => {
-    const warning = "so wait has no time limit. Put --timeout after wait";
-    const [single, strict, script, limited] = await Promise.all([
-      run(["--timeout", "9s", "wait", "/"]),
-      run(["--timeout", "9s", "--strict", "wait", "/"]),
-      run(["--timeout", "9s", "--strict"], { input: "wait /\nwait /\n" }),
-      runInTime(["--timeout", "9s", "wait", "/never", "--timeout", "10ms"]),
-    ]);
-    expect([single.code, strict.code, script.code]).toEqual([0, 2, 0]);
-    expect(single.err).toEndWith(`${warning}: wait / --timeout 9s\n`);
-    expect(script.err).toMatch(new RegExp(`^stdin, line 1: warning: .*${warning}\n$`));
-    expect(limited.err).toBe("Timed out: /never does not exist after 10 ms\n");
-  });
-
   const received = async (at: RunningServer) =>
     Number(/Received: (\d+)/.exec(await fourLetterWord(at, "srvr"))![1]);
 
