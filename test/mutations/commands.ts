@@ -56,7 +56,7 @@ export const commands: readonly Mutation[] = [
       "stat.numChildren !== children",
     ],
   }),
-  ...listMutations("cli/shell/script/interpreter.ts", "test/unit/cli/shell/transcripts_test.ts#--strict -k", {
+  ...listMutations("cli/shell/script/interpreter.ts", "test/unit/cli/shell/transcripts_test.ts", {
     "--strict -k runs a line that it has refused": [
       "if (statement.warnings.length > 0 && this.#isStrict) return null;",
       "",

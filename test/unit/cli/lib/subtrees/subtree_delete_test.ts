@@ -56,7 +56,7 @@ test("a refusal says that a part stays, and a missing root is an error", async (
   await client.create("/app/0");
   await expectFailure(
     deleteSubtree(client, "/app", { batch: 0, signal }),
-    /^Only \d znodes below \/app were deleted/,
+    /^Only 1 znode below \/app was deleted/,
   );
 });
 
