@@ -3,7 +3,7 @@
  */
 import { askLauncher } from "../lib/local_ensemble/control_client.ts";
 import { serverPaths } from "../lib/local_ensemble/ensemble_directory.ts";
-import { findLeaderId, isServing } from "../lib/local_ensemble/server_view.ts";
+import { findLeaderId, isServing } from "../../src/local_ensemble/server_state.ts";
 import { chooseTarget } from "../lib/connect/which_server/target.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { readEnsemble } from "../lib/connect/which_server/running_ensemble.ts";

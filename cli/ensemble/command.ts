@@ -112,6 +112,8 @@ const flagRows = {
   // For `ChildEnsemble`: stop when standard input closes. With --temporary, also remove the directory.
   "exit-with-stdin": {},
   temporary: {},
+  // For `zoon/testing`: take the settings and the commands from standard input.
+  "for-tests": {},
   // For `zoon bench --network-delay`: added to each round trip between the servers.
   "peer-delay-ms": { value: { name: "n", kind: "number", read: Number } },
 } satisfies FlagRows;
@@ -133,6 +135,7 @@ export function defineEnsembleCommand() {
     .argument("[n]", "number of voting servers (default: 3)", parseVoterCount)
     .addHelpText("after", more)
     .action(async (n, flags) => {
+      if (flags.forTests) return await (await import("./run_for_tests.ts")).runForTests(n ?? 3);
       if (line.job === undefined) return await (await import("./run.ts")).runEnsemble(n, flags);
       const { runWithEnsemble } = await import("./run_command.ts");
       process.exitCode = await runWithEnsemble(n, line.job, flags);

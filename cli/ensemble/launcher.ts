@@ -11,7 +11,8 @@ import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { Monitor } from "./monitor.ts";
 import { ServerProcess } from "./server_process.ts";
 import { describeBusyPort, findBusyPorts } from "./ports.ts";
-import { findLeaderId, isServing, type LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import { findLeaderId, isServing } from "../../src/local_ensemble/server_state.ts";
+import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
 import { parseEpoch, parseMntrFigures } from "../lib/status/server_report.ts";
 import { findNamedServers } from "./named_servers.ts";
 
@@ -19,8 +20,6 @@ import { findNamedServers } from "./named_servers.ts";
  * The ensemble is ready this long after it has a leader, even if some servers do not follow yet, in ms.
  */
 const stragglersMs = 2_000;
-/** The longest time that `start` waits for the server to serve clients, in ms. */
-const startWatchMs = 5_000;
 /** Time after startup at which the user is told that there is still no leader, in ms. */
 const noLeaderNoticeMs = 15_000;
 /** How long to wait for a server to stop, in ms. When the whole ensemble stops, slower servers are killed. */
@@ -36,6 +35,8 @@ export interface LauncherOptions {
   readonly command: readonly string[];
   readonly serverFlags?: readonly string[];
   readonly display: Display;
+  /** The longest time that the command `start` waits for the server to serve, in ms (default: 5,000). */
+  readonly startWatchMs?: number;
   /** Called before each start of a server, since the user may have removed its directory. */
   writeMissingFiles(server: PlannedServer): void;
 }
@@ -87,8 +88,9 @@ export class Launcher {
     return this.#stopping ??= this.#stopAll(reason);
   }
 
-  killAll(): void {
-    void this.#ensemble.destroy();
+  /** Sends SIGKILL to all servers at once. Resolves when they have exited. */
+  killAll(): Promise<void> {
+    return this.#ensemble.destroy();
   }
 
   /** Carries out a command from another terminal. Never rejects. */
@@ -189,7 +191,9 @@ export class Launcher {
 
   #onChange(server: LocalServerView, before: LocalServerView): void {
     const { display } = this.#options;
-    if (server.state !== before.state) display.reportEvent({ event: "server", server });
+    // A server that cannot be started stays down, with a new reason.
+    const isNews = server.state !== before.state || server.reason !== before.reason;
+    if (isNews) display.reportEvent({ event: "server", server });
     if (server.state === "leader") void this.#reportElection(server.id, parseEpoch(server.zxid!));
     display.show?.(this.#monitor.views);
     for (const check of this.#waiting) check();
@@ -258,7 +262,7 @@ export class Launcher {
     };
     this.#waiting.add(check);
     check();
-    await awaitWithTimeout(promise, startWatchMs);
+    await awaitWithTimeout(promise, this.#options.startWatchMs ?? 5_000);
     this.#waiting.delete(check);
   }
 }

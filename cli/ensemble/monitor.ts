@@ -1,7 +1,8 @@
 import { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
 import { parseSrvrAnswer, type ServerFinding } from "../lib/status/server_report.ts";
 import type { ServerProcess } from "./server_process.ts";
-import { isServing, type LocalServerState, type LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import { isServing, type LocalServerState } from "../../src/local_ensemble/server_state.ts";
+import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
 import { readRssBytes } from "./process_table.ts";
 
 /** A server that does not answer within this many ms is reported as silent. */

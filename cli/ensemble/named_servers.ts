@@ -1,4 +1,5 @@
-import { findLeaderId, type LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import { findLeaderId } from "../../src/local_ensemble/server_state.ts";
+import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
 
 /**
  * Finds the servers for words on the command line: ids, or `leader`.

@@ -103,7 +103,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     if (reason === "SIGINT") interrupts.request();
     // A second Ctrl-C: the user does not want to wait.
     if (interrupts.abandon.aborted) {
-      launcher.killAll();
+      void launcher.killAll();
       process.exit(ExitCode.failed);
     }
     void launcher.stop(reason);
@@ -111,7 +111,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   if (flags.exitWithStdin) {
     process.stdin.resume().on("end", () => {
       if (flags.temporary) {
-        launcher.killAll();
+        void launcher.killAll();
         process.on("exit", () => rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 }));
       }
       void launcher.stop("the command has ended");

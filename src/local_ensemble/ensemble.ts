@@ -1,22 +1,13 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
-import type { Socket } from "node:net";
-import { extname } from "node:path";
 import process from "node:process";
-import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { connect } from "../library/client.ts";
-import { actAsBun } from "../io/process/bun_runtime.ts";
 import { SystemClock } from "../io/system_clock.ts";
 import { findZoonExecutables, resolveZoonCommand } from "../io/process/zoon_program.ts";
 import { fsyncDelayMs } from "./fsync_delay.ts";
-import type {
-  KeptServerPlace,
-  SupervisorAnswer,
-  SupervisorOptions,
-  SupervisorOrder,
-} from "./supervisor_protocol.ts";
+import { LauncherProcess, type SeenServer } from "./launcher_process.ts";
+import { readLogTail } from "./log_tail.ts";
+import { findLeaderId, servesWrites } from "./server_state.ts";
 import { findOptionsProblem } from "../client/arguments.ts";
 
 /** Options of {@linkcode startEnsemble}. */
@@ -127,61 +118,109 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ense
     (message) => process.stderr.write(`${message}\n`),
     findZoonExecutables(),
   );
-  const supervisor = new SupervisorProcess(command.slice(0, -1));
+  const launcher = new LauncherProcess(command, servers);
   try {
-    const text = Object.fromEntries(Object.entries(config).map(([key, value]) => [key, String(value)]));
-    const started = await supervisor.ask({ command, servers, config: text });
-    return new RunningEnsemble(supervisor, started.servers ?? []);
+    const settings = Object.entries(config).map(([key, value]) => [key, String(value)]);
+    const ensemble = new RunningEnsemble(launcher, await launcher.ask<string[]>(settings));
+    await Promise.all(ensemble.servers.map(({ id }) => waitUntilServing(launcher, id)));
+    return ensemble;
   } catch (error) {
-    await supervisor.end();
+    await launcher.end();
     throw error;
+  }
+}
+
+/** @throws {Error} If the server is down before it serves. */
+async function waitUntilServing(launcher: LauncherProcess, id: number): Promise<void> {
+  for (;; await launcher.waitForChange()) {
+    const { state, reason, log } = launcher.servers.get(id)!;
+    if (servesWrites(state)) return;
+    if (state !== "down") continue;
+    const lastLines = readLogTail(log, Infinity).trimEnd().split("\n").slice(-5);
+    throw new Error([`server ${id} did not start: ${reason}`, ...lastLines].join("\n"));
   }
 }
 
 class RunningEnsemble implements Ensemble {
   readonly connectionString: string;
   readonly servers: readonly EnsembleServer[];
-  readonly #supervisor: SupervisorProcess;
+  readonly #launcher: LauncherProcess;
+  /** Ids of the servers that are cut off. */
+  readonly #cut = new Set<number>();
 
-  constructor(supervisor: SupervisorProcess, places: readonly KeptServerPlace[]) {
-    this.#supervisor = supervisor;
-    this.connectionString = places.map(({ address }) => address).join(",");
-    this.servers = places.map(({ id, address, log }): EnsembleServer => {
-      const order = (action: SupervisorOrder["action"], delayMs = 0) => async () => {
-        await supervisor.ask({ action, server: id, delayMs });
-        // Connections that broke are reported in this turn of the event loop. So clients know it before the
-        // test goes on.
-        await new Promise<void>((done) => clock.endOfTurn(done));
-      };
-      return {
-        id,
-        address,
-        kill: order("kill"),
-        start: order("start"),
-        pause: order("pause"),
-        resume: order("resume"),
-        cut: order("cut"),
-        heal: order("heal"),
-        async slowDisk(delayMs = fsyncDelayMs.default) {
-          if (!Number.isInteger(delayMs) || delayMs < 1 || delayMs > fsyncDelayMs.max) {
-            throw new RangeError(
-              `slowDisk() takes a whole number of ms from 1 to ${fsyncDelayMs.max}, not ${delayMs}`,
-            );
-          }
-          await order("delayFsyncs", delayMs)();
-        },
-        fastDisk: order("delayFsyncs"),
-        log: () => readFileSync(log, "utf8"),
-      };
-    });
+  constructor(launcher: LauncherProcess, addresses: readonly string[]) {
+    this.#launcher = launcher;
+    this.connectionString = addresses.join(",");
+    this.servers = addresses.map((address, index) => this.#createServer(index + 1, address));
+  }
+
+  /** The launcher refuses a command that would change nothing. For a test, that is no error. */
+  #createServer(id: number, address: string): EnsembleServer {
+    const launcher = this.#launcher;
+    const getState = () => launcher.servers.get(id)!.state;
+    /** @returns Why the command was not carried out; undefined if it was. */
+    const order = async (command: string, delayMs?: number) => {
+      type Reply = { results: { done: boolean; message: string }[] };
+      const { results } = await launcher.ask<Reply>({ command, nodes: [String(id)], delayMs });
+      // Connections that broke are reported in this turn of the event loop. So clients know it before the
+      // test goes on.
+      await new Promise<void>((done) => clock.endOfTurn(done));
+      return results.find(({ done }) => !done)?.message;
+    };
+    return {
+      id,
+      address,
+      kill: async () => void await order("kill"),
+      start: async () => {
+        const problem = await order("start");
+        if (problem !== undefined && getState() === "down") throw new Error(problem);
+        const reachable = this.#keepReachable([...launcher.servers.values()]).map((server) => server.id);
+        const hasQuorum = reachable.length > this.servers.length / 2;
+        if (hasQuorum && reachable.includes(id)) await waitUntilServing(launcher, id);
+      },
+      async pause() {
+        const problem = await order("pause");
+        if (problem !== undefined && getState() !== "paused" && getState() !== "down") {
+          throw new Error(problem);
+        }
+      },
+      resume: async () => void await order("resume"),
+      cut: async () => {
+        this.#cut.add(id);
+        await order("cut");
+      },
+      heal: async () => {
+        this.#cut.delete(id);
+        await order("heal");
+      },
+      async slowDisk(delayMs = fsyncDelayMs.default) {
+        if (!Number.isInteger(delayMs) || delayMs < 1 || delayMs > fsyncDelayMs.max) {
+          throw new RangeError(
+            `slowDisk() takes a whole number of ms from 1 to ${fsyncDelayMs.max}, not ${delayMs}`,
+          );
+        }
+        if (await order("slow", delayMs) === undefined) return;
+        throw new Error(
+          getState() === "down"
+            ? `server ${id} is down: start() it first`
+            : 'writes do not wait for the disk: use startEnsemble({ config: { forceSync: "yes" } })',
+        );
+      },
+      fastDisk: async () => void await order("fast"),
+      log: () => readFileSync(launcher.servers.get(id)!.log, "utf8"),
+    };
+  }
+
+  /** @returns The servers that run, and are neither paused nor cut off. */
+  #keepReachable(servers: readonly SeenServer[]): SeenServer[] {
+    return servers.filter(({ id, state }) => state !== "down" && state !== "paused" && !this.#cut.has(id));
   }
 
   async leader(): Promise<EnsembleServer> {
-    for (;;) {
-      const { leader } = await this.#supervisor.ask({ action: "leader", server: 0 });
-      const server = this.servers.find(({ id }) => id === leader);
-      if (server !== undefined) return server;
-      await sleep(leaderPollMs);
+    for (;; await sleep(leaderPollMs)) {
+      const { nodes } = await this.#launcher.ask<{ nodes: SeenServer[] }>({ command: "status" });
+      const id = findLeaderId(this.#keepReachable(nodes));
+      if (id !== undefined) return this.servers[id - 1];
     }
   }
 
@@ -203,7 +242,7 @@ class RunningEnsemble implements Ensemble {
   }
 
   async stop(): Promise<void> {
-    await this.#supervisor.end();
+    await this.#launcher.end();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -213,72 +252,4 @@ class RunningEnsemble implements Ensemble {
 
 function isOver({ state }: ZooKeeper): boolean {
   return state === "expired" || state === "closed" || state === "authFailed";
-}
-
-/** The test's handle on the process that runs `supervisor.ts`. */
-class SupervisorProcess {
-  readonly #child: ChildProcess;
-  readonly #ended: Promise<void>;
-  readonly #waiting = new Map<number, { done(answer: SupervisorAnswer): void; fail(error: Error): void }>();
-  #count = 0;
-
-  constructor([bun, ...flags]: readonly string[]) {
-    const file = fileURLToPath(
-      new URL(`./supervisor${extname(fileURLToPath(import.meta.url))}`, import.meta.url),
-    );
-    // Detach the supervisor, so that Ctrl-C reaches only the test. It exits when its stdin is closed.
-    const child = spawn(bun, [...flags, file], {
-      stdio: ["pipe", "pipe", "inherit"],
-      detached: true,
-      env: { ...process.env, ...actAsBun },
-    });
-    this.#child = child;
-    this.#ended = new Promise((done) => {
-      const end = (reason: string) => {
-        for (const { fail } of this.#waiting.values()) fail(new Error(`the ensemble has ended: ${reason}`));
-        this.#waiting.clear();
-        done();
-      };
-      child.once("error", (error) => end(error.message));
-      child.once("exit", (code, signal) => end(signal ?? `exit code ${code}`));
-    });
-    child.stdin!.on("error", () => {});
-    this.#keepProcessAlive(false);
-    createInterface({ input: child.stdout! }).on("line", (line) => {
-      const { number, ...answer } = JSON.parse(line);
-      const asked = this.#waiting.get(number);
-      this.#waiting.delete(number);
-      this.#keepProcessAlive(this.#waiting.size > 0);
-      if (answer.problem === undefined) asked?.done(answer);
-      else asked?.fail(new Error(answer.problem));
-    });
-  }
-
-  ask(message: SupervisorOptions | SupervisorOrder): Promise<SupervisorAnswer> {
-    return new Promise((done, fail) => {
-      if (this.#child.exitCode !== null || this.#child.signalCode !== null) {
-        return fail(new Error("the ensemble has ended"));
-      }
-      this.#waiting.set(this.#count++, { done, fail });
-      this.#keepProcessAlive(true);
-      this.#child.stdin!.write(`${JSON.stringify(message)}\n`);
-    });
-  }
-
-  /** Resolves when the servers have ended and their files are deleted. */
-  async end(): Promise<void> {
-    this.#keepProcessAlive(true);
-    this.#child.stdin!.end();
-    await this.#ended;
-  }
-
-  /**
-   * Sets whether the supervisor keeps the test process alive, which is needed only while a reply is pending.
-   */
-  #keepProcessAlive(isHeld: boolean): void {
-    const word = isHeld ? "ref" : "unref";
-    this.#child[word]();
-    // The pipes are sockets, although their declared types do not say so.
-    for (const pipe of [this.#child.stdin, this.#child.stdout]) (pipe as Socket | null)?.[word]?.();
-  }
 }

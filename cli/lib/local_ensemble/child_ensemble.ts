@@ -17,7 +17,8 @@ import { getOwnCommand } from "../kit/self.ts";
 import { awaitWithTimeout } from "../kit/within.ts";
 import { isInMemory } from "../kit/files/emptied_directory.ts";
 import { serverPaths } from "./ensemble_directory.ts";
-import { isServing, type LocalServerView, plainEnds } from "./server_view.ts";
+import { isServing } from "../../../src/local_ensemble/server_state.ts";
+import { type LocalServerView, plainEnds } from "./server_view.ts";
 
 const startMaxMs = 60_000;
 const logTail = { bytes: 16 * 1024, lines: 20 };

@@ -8,7 +8,7 @@ import type { ControlReply, ControlRequest } from "./control_protocol.ts";
 import { readLayout } from "./ensemble_directory.ts";
 import type { ServerAction } from "./server_actions.ts";
 import { formatServerTable } from "./server_table.ts";
-import { findLeaderId } from "./server_view.ts";
+import { findLeaderId } from "../../../src/local_ensemble/server_state.ts";
 import type { ServersAnswer } from "../kit/servers_answer.ts";
 
 type Reply<Kind> = Extract<ControlReply, { kind: Kind }>;

@@ -3,7 +3,8 @@ import type { Style } from "../kit/text/style.ts";
 import { type Cell, type Column, formatTableLines, type TableOptions } from "../kit/text/table.ts";
 import type { Layout } from "./layout.ts";
 import { ensembleHost } from "../connect/which_server/running_ensemble.ts";
-import type { LocalServerState, LocalServerView } from "./server_view.ts";
+import type { LocalServerState } from "../../../src/local_ensemble/server_state.ts";
+import type { LocalServerView } from "./server_view.ts";
 
 export const stateStyles: Readonly<Record<LocalServerState, Style>> = {
   starting: "yellow",

@@ -1,30 +1,11 @@
 import { z } from "zod";
-
-export const localServerState = z.enum([
-  /** The process is running, but is not listening for clients yet. */
-  "starting",
-  /** The server is looking for a leader or catching up with one, and serves no clients. */
-  "looking",
-  "leader",
-  "follower",
-  "observer",
-  "standalone",
-  "read-only",
-  /** The server accepts connections, but does not answer. */
-  "silent",
-  /** The process is frozen (SIGSTOP). */
-  "paused",
-  /** There is no process. */
-  "down",
-]);
-
-export type LocalServerState = z.infer<typeof localServerState>;
+import { isLeading, localServerStates, servesWrites } from "../../../src/local_ensemble/server_state.ts";
 
 /** The shape of {@link LocalServerView}, which the launcher sends to other terminals. */
 export const localServerView = z.object({
   id: z.number(),
   role: z.enum(["participant", "observer"]),
-  state: localServerState,
+  state: z.enum(localServerStates),
   /** Why the server is down; null while it runs. */
   reason: z.string().nullable(),
   pid: z.number().nullable(),
@@ -46,33 +27,6 @@ export const localServerView = z.object({
 /** The state and statistics of a server. */
 export type LocalServerView = Readonly<z.infer<typeof localServerView>>;
 
-/** States in which a server serves clients. */
-const serving: ReadonlySet<LocalServerState> = new Set([
-  "leader",
-  "follower",
-  "observer",
-  "standalone",
-  "read-only",
-]);
-
-export function isServing(state: LocalServerState): boolean {
-  return serving.has(state);
-}
-
-/** @returns True if a server in this state orders writes: it is the leader, or standalone. */
-export function isLeading(state: LocalServerState): boolean {
-  return state === "leader" || state === "standalone";
-}
-
-/**
- * @returns The id of the leader; undefined if there is none. One that was just deposed may not know it yet,
- *   and has an older zxid.
- */
-export function findLeaderId(servers: readonly LocalServerView[]): number | undefined {
-  return servers.filter(({ state }) => isLeading(state)).sort((a, b) => Number(b.zxid) - Number(a.zxid))[0]
-    ?.id;
-}
-
 /**
  * @returns True if the servers have finished reacting to their faults: no faulty server leads, and the
  *   healthy ones serve under a leader unless they are no quorum.
@@ -84,7 +38,7 @@ export function hasSettled(servers: readonly LocalServerView[]): boolean {
     some.filter(({ role }) => role === "participant").length;
   if (countVoters(healthy) * 2 <= countVoters(servers)) return leaders.length === 0;
   return leaders.length === 1 && healthy.includes(leaders[0]) &&
-    healthy.every(({ state }) => isServing(state) && state !== "read-only");
+    healthy.every(({ state }) => servesWrites(state));
 }
 
 /** The reasons for a server to be down that are not a failure of its server. */

@@ -49,8 +49,8 @@ export function newServerZooCfg(
     ? [["standaloneEnabled", "false"]]
     : [];
   const chosen = new Map([["dataDir", dataDir], ...localSettings, ...alone, ...settings]);
+  for (const each of layout.nodes) chosen.getOrInsert(`server.${each.id}`, formatServerLine(each));
   for (const [key, value] of chosen) text += `${key}=${escapeValue(value)}\n`;
-  for (const each of layout.nodes) text += `server.${each.id}=${formatServerLine(each)}\n`;
   return text;
 }
 

@@ -5,17 +5,12 @@ import { createRequire } from "node:module";
 import { delimiter, dirname, join, resolve } from "node:path";
 import process from "node:process";
 
-/** With this variable set, the `zoon` executable behaves like its embedded Bun runtime. */
-export const actAsBun = { BUN_BE_BUN: "1" };
-
 /** Where to look for Bun. */
 export interface BunPlaces {
   /** Where this package is installed. */
   readonly packageRoot: string;
   /** Directory in which a downloaded Bun is cached. */
   readonly cache: string;
-  /** Zoon executables that may stand in for Bun. */
-  readonly executables: readonly string[];
 }
 
 /**
@@ -26,30 +21,32 @@ export interface BunPlaces {
  * 2. the npm package `bun`, installed beside this package
  * 3. the one that was fetched before
  * 4. `bun` in the PATH
- * 5. one of `executables`
- * 6. a new one from npm
  *
  * The working directory is not searched, since it may be somebody else's project.
  *
- * @param notice Called with a message for the user before Bun is fetched.
- * @returns The path of the executable.
- * @throws {Error} If there is none and it cannot be fetched.
+ * @returns The path of the executable; undefined if there is none.
  */
-export async function findBun(
+export function findBun(version: string, { packageRoot, cache }: BunPlaces): string | undefined {
+  if (isCompatibleVersion(process.versions.bun, version)) return process.execPath;
+  const fits = (executable: string) => isCompatibleVersion(readVersion(executable), version);
+  const installed = findInstalledBun(packageRoot);
+  if (installed !== undefined && fits(installed)) return installed;
+  const { executable } = locateFetchedBun(version, cache);
+  return existsSync(executable) ? executable : findInPath("bun").find(fits);
+}
+
+/**
+ * Fetches Bun with npm, into the cache.
+ *
+ * @param notice Called with a message for the user first.
+ * @returns The path of the executable.
+ * @throws {Error} If Bun cannot be fetched.
+ */
+export async function fetchBun(
   version: string,
-  { packageRoot, cache, executables }: BunPlaces,
+  { cache }: BunPlaces,
   notice: (message: string) => void,
 ): Promise<string> {
-  if (isCompatibleVersion(process.versions.bun, version)) return process.execPath;
-  const installed = findInstalledBun(packageRoot);
-  if (installed !== undefined && isCompatibleVersion(readVersion(installed), version)) return installed;
-  const home = resolve(cache, `bun-${version}`);
-  const cached = getBunExecutablePath(join(home, "node_modules", "bun"));
-  if (existsSync(cached)) return cached;
-  const found = [...findInPath("bun"), ...executables].find((executable) =>
-    isCompatibleVersion(readVersion(executable), version)
-  );
-  if (found !== undefined) return found;
   const [npm, ...npmWords] = npmCommand();
   if (readVersion(npm, npmWords) === undefined) {
     const [major] = version.split(".");
@@ -59,9 +56,15 @@ export async function findBun(
         "For zoon/testing, the zoon executable of this release works, too.",
     );
   }
+  const { home, executable } = locateFetchedBun(version, cache);
   notice(`Fetching Bun ${version}, which runs Zoon's servers, into ${home}. This happens once.`);
-  await fetchBun(home, version);
-  return cached;
+  await installBun(home, version);
+  return executable;
+}
+
+function locateFetchedBun(version: string, cache: string) {
+  const home = resolve(cache, `bun-${version}`);
+  return { home, executable: getBunExecutablePath(join(home, "node_modules", "bun")) };
 }
 
 /** @returns The executable of the npm package `bun`, if a module of this package could import it. */
@@ -83,7 +86,7 @@ export function findInPath(program: string): string[] {
 /**
  * Installs into a temporary directory and renames it, so that other programs never see half an installation.
  */
-async function fetchBun(home: string, version: string): Promise<void> {
+async function installBun(home: string, version: string): Promise<void> {
   const partial = `${home}.${process.pid}.part`;
   mkdirSync(partial, { recursive: true });
   try {
@@ -157,10 +160,8 @@ function getBunExecutablePath(bunPackage: string): string {
 }
 
 /** @returns Undefined if the executable cannot be run. */
-function readVersion(executable: string, words: readonly string[] = []): string | undefined {
-  const env = { ...process.env, ...actAsBun };
-  return spawnSync(executable, [...words, "--version"], { encoding: "utf8", env }).stdout?.trim() ||
-    undefined;
+export function readVersion(executable: string, words: readonly string[] = []): string | undefined {
+  return spawnSync(executable, [...words, "--version"], { encoding: "utf8" }).stdout?.trim() || undefined;
 }
 
 /** True if `version` is the wanted one, or a later one with the same major number. */

@@ -9,15 +9,15 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { findBun, findInPath } from "./bun_runtime.ts";
+import { fetchBun, findBun, findInPath, readVersion } from "./bun_runtime.ts";
 
 /** The folder of this package: that of its package.json. */
 const packageRoot = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
 
 /**
  * @param notice Called with a message for the user before Bun is fetched.
- * @param executables Zoon executables that may stand in for Bun. The caller must set `actAsBun` then.
- * @returns Bun with its flags, and last the file of the `zoon` command.
+ * @param executables Zoon executables. One of this package's release is taken if Bun is not installed.
+ * @returns The command that starts `zoon`.
  * @throws {Error} If Bun is not installed and cannot be fetched.
  */
 export async function resolveZoonCommand(
@@ -25,14 +25,16 @@ export async function resolveZoonCommand(
   executables: readonly string[] = [],
 ): Promise<readonly string[]> {
   const manifest = join(packageRoot, "package.json");
-  const version: string = JSON.parse(readFileSync(manifest, "utf8")).devDependencies.bun;
+  const { version, devDependencies } = JSON.parse(readFileSync(manifest, "utf8"));
+  const places = { packageRoot, cache: cacheDirectory(packageRoot) };
+  let bun = findBun(devDependencies.bun, places);
+  if (bun === undefined) {
+    const executable = executables.find((each) => readVersion(each)?.startsWith(`zoon ${version} `));
+    if (executable !== undefined) return [executable];
+    bun = await fetchBun(devDependencies.bun, places, notice);
+  }
   // The published package contains compiled JavaScript; the repository runs the TypeScript sources directly.
   const file = join(packageRoot, import.meta.url.endsWith(".js") ? "lib/cli/zoon.js" : "cli/main.ts");
-  const bun = await findBun(
-    version,
-    { packageRoot, cache: cacheDirectory(packageRoot), executables },
-    notice,
-  );
   // Bun would run code that bunfig.toml or tsconfig.json of the working directory names. So it gets our own
   // files instead. Any JSON without compiler options serves as an empty tsconfig.json.
   return [bun, `--config=${join(dirname(file), "bunfig.toml")}`, `--tsconfig-override=${manifest}`, file];

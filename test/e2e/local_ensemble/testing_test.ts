@@ -25,6 +25,37 @@ test("a leader that is cut off is replaced, and follows once it is healed", asyn
   expect((await direct.getData("/b")).text).toBe("written without it");
 });
 
+test("a cut also holds clients, and outlasts a restart", async () => {
+  await using ensemble = await startEnsemble({ servers: 1 });
+  const [server] = ensemble.servers;
+  await server.kill();
+  await server.cut();
+  await server.start();
+  const connecting = connect(server.address, { sessionTimeoutMs: 60_000, onAttemptFailed() {} });
+  expect(await Promise.race([connecting, Bun.sleep(1_000).then(() => "nothing yet")])).toBe("nothing yet");
+  await server.heal();
+  await using zk = await connecting;
+  expect(await zk.exists("/")).not.toBeNull();
+});
+
+test("an order that changes nothing is no error, and a start waits only with a quorum", async () => {
+  await using ensemble = await startEnsemble({ servers: 3 });
+  const [first, second] = ensemble.servers;
+  for (const order of ["start", "resume", "heal", "fastDisk", "pause", "pause", "start"] as const) {
+    await first[order]();
+  }
+  for (const server of ensemble.servers) await server.kill();
+  for (const order of ["kill", "pause", "resume", "fastDisk"] as const) await first[order]();
+  expect((await first.slowDisk().catch((error) => error)).message).toBe("server 1 is down: start() it first");
+  await first.start();
+  await second.start();
+  await using zk = await connect(second.address);
+  // With client ports in it, Curator would leave the addresses that can be cut.
+  expect((await zk.getData("/zookeeper/config")).text).toMatch(/^server\.1=[^;]*$/);
+  await ensemble.stop();
+  expect((await first.kill().catch((error) => error)).message).toStartWith("the ensemble has ended");
+});
+
 test("a paused server does not reply until it is resumed", async () => {
   await using ensemble = await startEnsemble({ servers: 1 });
   const [server] = ensemble.servers;

@@ -1,4 +1,5 @@
-import type { LocalServerState, LocalServerView } from "../../../../cli/lib/local_ensemble/server_view.ts";
+import type { LocalServerState } from "../../../../src/local_ensemble/server_state.ts";
+import type { LocalServerView } from "../../../../cli/lib/local_ensemble/server_view.ts";
 
 /** A server for tests. */
 export function view(

@@ -13,7 +13,7 @@ import { readPid } from "../../../../cli/lib/connect/which_server/running_ensemb
 import { Launcher } from "../../../../cli/ensemble/launcher.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { type Layout, planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
-import type { LocalServerState } from "../../../../cli/lib/local_ensemble/server_view.ts";
+import type { LocalServerState } from "../../../../src/local_ensemble/server_state.ts";
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
 import { reserveBasePort } from "../../../../cli/ensemble/ports.ts";
 import { makeTempDir } from "../../../kit/processes/temporary.ts";

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { hasSettled, type LocalServerState } from "../../../../../cli/lib/local_ensemble/server_view.ts";
+import type { LocalServerState } from "../../../../../src/local_ensemble/server_state.ts";
+import { hasSettled } from "../../../../../cli/lib/local_ensemble/server_view.ts";
 import { view } from "../../ensemble/_view.ts";
 
 test.each([
