@@ -10,7 +10,7 @@ import { awaitWithTimeout } from "../lib/kit/within.ts";
 import { askLauncher } from "../lib/local_ensemble/control_client.ts";
 import type { ServerAction } from "../lib/local_ensemble/server_actions.ts";
 import { isLeading, isServing } from "../../src/local_ensemble/server_state.ts";
-import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
 import type { Bench, Measurement, RoundSettings } from "./bench.ts";
 import { FaultPhases, type FaultSpan, type PhaseFigures } from "./fault_phases.ts";
 import type { Fault } from "./flags.ts";
@@ -257,11 +257,11 @@ export class Faults {
   async #fetchServers(): Promise<readonly LocalServerView[]> {
     if (this.#local.dataDir === undefined) return [];
     const reply = await askLauncher(this.#local.dataDir, { command: "status" });
-    return reply?.kind === "status" ? reply.nodes : [];
+    return reply?.kind === "status" ? reply.servers : [];
   }
 
   async #sendAction(command: ServerAction, server: number, delayMs?: number): Promise<void> {
-    const reply = await askLauncher(this.#local.dataDir!, { command, nodes: [String(server)], delayMs });
+    const reply = await askLauncher(this.#local.dataDir!, { command, servers: [String(server)], delayMs });
     if (reply?.kind !== "results") {
       throw failure(reply?.kind === "refused" ? reply.message : "the ensemble has stopped");
     }

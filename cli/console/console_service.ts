@@ -236,7 +236,7 @@ export class ConsoleService {
     if (ensembleDir === null) throw new RequestError(409, "These servers are not part of a local ensemble.");
     ensemble.pollFaster();
     ensemble.addEvent("You", `asked to ${action} server ${id}`, Stage.order);
-    const reply = await askLauncher(ensembleDir, { command: action, nodes: [String(id)] });
+    const reply = await askLauncher(ensembleDir, { command: action, servers: [String(id)] });
     if (reply === undefined) throw new RequestError(409, "The local ensemble is no longer running.");
     if (reply.kind === "refused") throw new RequestError(409, reply.message);
     const failed = reply.kind === "results" ? reply.results.find(({ done }) => !done) : undefined;

@@ -5,7 +5,7 @@ import { askLauncher } from "../lib/local_ensemble/control_client.ts";
 import { findDigestMismatches } from "../lib/status/digest_findings.ts";
 import { formatLocalRemedy } from "../lib/status/local_remedy.ts";
 import { addCountTrend } from "../lib/status/mismatch_count.ts";
-import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
 import type { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
 import {
   examineServer,
@@ -279,7 +279,7 @@ export class EnsembleWatch {
 
   async #fetchLauncherStatus(ensembleDir: string): Promise<void> {
     const reply = await askLauncher(ensembleDir, { command: "status" }).catch(() => undefined);
-    const local = reply?.kind === "status" ? reply.nodes : [];
+    const local = reply?.kind === "status" ? reply.servers : [];
     this.#localServers = new Map(local.map((each) => [each.client, each]));
   }
 

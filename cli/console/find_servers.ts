@@ -39,7 +39,7 @@ export function createFileFinder(
   return async () => {
     const reply = await askLauncher(ensembleDir, { command: "status" }).catch(() => undefined);
     if (reply?.kind !== "status") return null;
-    const server = findLeaderId(reply.nodes) ?? reply.nodes.find(({ state }) => isServing(state))?.id;
+    const server = findLeaderId(reply.servers) ?? reply.servers.find(({ state }) => isServing(state))?.id;
     if (server === undefined) return null;
     const { data } = serverPaths(ensembleDir, server);
     return { logs: data, snapshots: data };

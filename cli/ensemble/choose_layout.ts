@@ -31,7 +31,7 @@ export function describeSizeMismatch(
 ): string[] {
   const has = countLayoutVoters(layout);
   const alike = (voters ?? has) === has &&
-    (observers ?? layout.nodes.length - has) === layout.nodes.length - has;
+    (observers ?? layout.servers.length - has) === layout.servers.length - has;
   if (alike) return [];
   const fresh = planLayout({ ...chooseNewSize(voters, observers), basePort: layout.basePort });
   return [
@@ -53,7 +53,7 @@ export async function chooseLayout(
 ): Promise<Layout> {
   const size = before === undefined
     ? chooseNewSize(voters, flags.observers)
-    : { voters: countLayoutVoters(before), observers: before.nodes.length - countLayoutVoters(before) };
+    : { voters: countLayoutVoters(before), observers: before.servers.length - countLayoutVoters(before) };
   const withBase = (basePort: number) =>
     before === undefined ? planLayout({ ...size, basePort }) : withBasePort(before, basePort);
   // With --base-port 0 an existing ensemble keeps its ports.

@@ -5,6 +5,8 @@ import {
   type ControlReply,
   type ControlRequest,
   controlRequest,
+  formatControlLine,
+  parseControlLine,
 } from "../lib/local_ensemble/control_protocol.ts";
 
 /** How long the launcher waits for pending replies when it exits, in ms. */
@@ -46,21 +48,13 @@ async function serveConnection(
   const closed = new Promise<void>((done) => socket.once("close", () => done()));
   const line = await readLine(socket);
   if (line === null) return void socket.destroy();
-  const request = parseRequest(line);
+  const request = parseControlLine(controlRequest, line);
   const reply: ControlReply = request === undefined
     ? {
       kind: "refused",
       message: "the ensemble was started by another version of zoon, which does not support this command",
     }
     : await handle(request);
-  socket.end(`${JSON.stringify(reply)}\n`);
+  socket.end(formatControlLine(reply));
   await closed;
-}
-
-function parseRequest(line: string): ControlRequest | undefined {
-  try {
-    return controlRequest.parse(JSON.parse(line));
-  } catch {
-    return undefined;
-  }
 }

@@ -4,7 +4,7 @@ import { type Paint, plain } from "../lib/kit/text/style.ts";
 import type { LauncherEvent } from "./launcher_event.ts";
 import { connectionString, describeEnsembleSize } from "../lib/local_ensemble/layout.ts";
 import { formatLayoutTable, stateStyles } from "../lib/local_ensemble/server_table.ts";
-import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
 
 /** @returns Example commands for a new user. */
 export type Hints = (leader: number) => readonly string[];

@@ -2,7 +2,12 @@ import { existsSync } from "node:fs";
 import { readElection } from "../../src/admin/election_text.ts";
 import { fsyncDelayMs } from "../../src/local_ensemble/fsync_delay.ts";
 import { LocalEnsemble } from "../../src/local_ensemble/local_ensemble.ts";
-import type { ActionResult, ControlReply, ControlRequest } from "../lib/local_ensemble/control_protocol.ts";
+import type {
+  ActionResult,
+  ControlReply,
+  ControlRequest,
+  LocalServerView,
+} from "../lib/local_ensemble/control_protocol.ts";
 import { type ServerAction, undoneStates } from "../lib/local_ensemble/server_actions.ts";
 import { serverPaths } from "../lib/local_ensemble/ensemble_directory.ts";
 import type { Display } from "./launcher_event.ts";
@@ -12,7 +17,6 @@ import { Monitor } from "./monitor.ts";
 import { ServerProcess } from "./server_process.ts";
 import { describeBusyPort, findBusyPorts } from "./ports.ts";
 import { findLeaderId, isServing } from "../../src/local_ensemble/server_state.ts";
-import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
 import { parseEpoch, parseMntrFigures } from "../lib/status/server_report.ts";
 import { findNamedServers } from "./named_servers.ts";
 
@@ -60,11 +64,11 @@ export class Launcher {
   constructor(options: LauncherOptions) {
     this.#options = options;
     const { layout, dataDir, command, serverFlags = [] } = options;
-    const servers = layout.nodes.map((plan) =>
+    const servers = layout.servers.map((plan) =>
       new ServerProcess(plan, serverPaths(dataDir, plan.id), { command, flags: serverFlags }, {
         onStart: () => options.writeMissingFiles(plan),
         onReady: () => this.#monitor.checkNow(plan.id),
-        onEnd: (reason) => this.#monitor.onProcessEnd(plan.id, reason),
+        onEnd: (end) => this.#monitor.onProcessEnd(plan.id, end),
       })
     );
     this.#ensemble = new LocalEnsemble(servers, { dir: dataDir });
@@ -102,14 +106,14 @@ export class Launcher {
           kind: "status",
           pid: process.pid,
           upMs: Math.round(performance.now()),
-          nodes: [...this.#monitor.views],
+          servers: [...this.#monitor.views],
         };
       case "down":
         await this.stop("zoon ensemble down");
         return { kind: "down" };
       default: {
-        const { command, nodes, delayMs } = request;
-        const chosen = this.#chooseTargetServers(command, nodes);
+        const { command, servers, delayMs } = request;
+        const chosen = this.#chooseTargetServers(command, servers);
         if (typeof chosen === "string") return { kind: "refused", message: chosen };
         if (this.#stopping !== undefined) return { kind: "refused", message: beingStopped };
         const results = await Promise.all(chosen.map((id) => this.#runAction(command, id, delayMs)));
@@ -132,10 +136,10 @@ export class Launcher {
 
   async #runAction(action: ServerAction, id: number, delayMs = fsyncDelayMs.default): Promise<ActionResult> {
     const refusal = this.#findRefusal(action, id);
-    if (refusal !== undefined) return { node: id, done: false, message: refusal };
+    if (refusal !== undefined) return { server: id, done: false, message: refusal };
     this.#ordered = true;
     const server = this.#ensemble.member(id);
-    const succeed = (outcome: string) => ({ node: id, done: true, message: `server ${id} ${outcome}` });
+    const succeed = (outcome: string) => ({ server: id, done: true, message: `server ${id} ${outcome}` });
     const fail = (outcome: string) => ({ ...succeed(outcome), done: false });
     switch (action) {
       case "kill":
@@ -168,11 +172,11 @@ export class Launcher {
       case "start": {
         // The monitor would mistake any other process on this port for the server.
         const { layout, dataDir } = this.#options;
-        const nodes = layout.nodes.filter((plan) => plan.id === id);
-        const [busy] = await findBusyPorts({ ...layout, nodes });
+        const servers = layout.servers.filter((plan) => plan.id === id);
+        const [busy] = await findBusyPorts({ ...layout, servers });
         if (busy !== undefined) return fail(`cannot start: ${describeBusyPort(busy)}`);
         const late = this.#stopping === undefined ? this.#findRefusal(action, id) : beingStopped;
-        if (late !== undefined) return { node: id, done: false, message: late };
+        if (late !== undefined) return { server: id, done: false, message: late };
         const isEmpty = !existsSync(serverPaths(dataDir, id).data);
         this.#start(server);
         await this.#waitForStart(server);

@@ -1,6 +1,6 @@
 import type { ElectionStatus } from "../../src/admin/status_view.ts";
 import type { Layout } from "../lib/local_ensemble/layout.ts";
-import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
 
 export type LauncherEvent =
   /** The launcher is about to start the servers. */

@@ -19,7 +19,7 @@ const checkMs = 20;
  * @returns A message for each server that was still running.
  */
 export async function stopOrphanedServers(directory: string, layout: Layout): Promise<string[]> {
-  const ended = await Promise.all(layout.nodes.map(async ({ id }) => {
+  const ended = await Promise.all(layout.servers.map(async ({ id }) => {
     const { config, pidFile } = serverPaths(directory, id);
     const pid = readPid(pidFile);
     if (pid === undefined) return [];

@@ -24,11 +24,16 @@ function eventToJson(event: LauncherEvent): object {
   switch (event.event) {
     case "ensemble": {
       const { layout, dataDir } = event;
-      return { event: event.event, connectionString: connectionString(layout), dataDir, nodes: layout.nodes };
+      return {
+        event: event.event,
+        connectionString: connectionString(layout),
+        dataDir,
+        nodes: layout.servers,
+      };
     }
     case "server": {
-      const { id, state, reason, pid, zxid, client } = event.server;
-      return { event: "node", node: id, state, reason, pid, zxid, client };
+      const { id, state, reason, cause, pid, zxid, client } = event.server;
+      return { event: "node", node: id, state, reason, cause, pid, zxid, client };
     }
     default:
       return event;

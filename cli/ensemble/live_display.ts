@@ -4,7 +4,7 @@ import { type Banner, formatBanner } from "./banner.ts";
 import { formatEventLines } from "./event_text.ts";
 import type { Display, LauncherEvent } from "./launcher_event.ts";
 import { formatServerTable } from "../lib/local_ensemble/server_table.ts";
-import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
 
 /** A terminal that shows a live table. */
 export interface Terminal {

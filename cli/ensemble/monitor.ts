@@ -1,8 +1,8 @@
 import { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
 import { parseSrvrAnswer, type ServerFinding } from "../lib/status/server_report.ts";
-import type { ServerProcess } from "./server_process.ts";
+import type { ServerEnd, ServerProcess } from "./server_process.ts";
 import { isServing, type LocalServerState } from "../../src/local_ensemble/server_state.ts";
-import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
 import { readRssBytes } from "./process_table.ts";
 
 /** A server that does not answer within this many ms is reported as silent. */
@@ -98,7 +98,9 @@ export class Monitor {
     if (pid === undefined) {
       this.#updateView(server, { state: "down", pid: null, rssBytes: null, connections: null });
     } else if (isPaused) this.#updateView(server, { state: "paused", pid });
-    else if (state === "down") this.#updateView(server, { state: "starting", reason: null, pid, zxid: null });
+    else if (state === "down") {
+      this.#updateView(server, { state: "starting", reason: null, cause: null, pid, zxid: null });
+    }
     // For a resumed server, poll immediately to learn its state.
     server.askAgainAt = 0;
     this.#changedAt = this.#host.now();
@@ -106,10 +108,10 @@ export class Monitor {
   }
 
   /** The process of a server has ended. */
-  onProcessEnd(id: number, reason: string): void {
+  onProcessEnd(id: number, end: ServerEnd): void {
     this.#updateView(this.#find(id), {
       state: "down",
-      reason,
+      ...end,
       pid: null,
       rssBytes: null,
       connections: null,
@@ -208,6 +210,7 @@ function createInitialView({ id, isObserver, address, ports, logFile }: ServerPr
     role: isObserver ? "observer" : "participant",
     state: "down",
     reason: null,
+    cause: null,
     pid: null,
     client: address,
     quorumPort: ports.quorum,

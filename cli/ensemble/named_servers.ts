@@ -1,5 +1,5 @@
 import { findLeaderId } from "../../src/local_ensemble/server_state.ts";
-import type { LocalServerView } from "../lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
 
 /**
  * Finds the servers for words on the command line: ids, or `leader`.

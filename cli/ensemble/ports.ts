@@ -13,7 +13,7 @@ export interface ServerPort {
 }
 
 /** @returns All ports of an ensemble, those for clients first. */
-export function listServerPorts({ nodes: servers }: Layout): ServerPort[] {
+export function listServerPorts({ servers }: Layout): ServerPort[] {
   return [
     ...servers.map(({ id, clientPort }): ServerPort => ({ port: clientPort, id, use: "clients" })),
     ...servers.map(({ id, quorumPort }): ServerPort => ({ port: quorumPort, id, use: "quorum" })),

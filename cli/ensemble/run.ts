@@ -25,7 +25,6 @@ import { serveControl } from "./control_server.ts";
 import {
   launcherPidFile,
   launcherSocketPath,
-  readLayout,
   serverPaths,
   wipeEnsemble,
   writeEnsemble,
@@ -34,6 +33,7 @@ import {
 import { buildTlsSettings, ensureCertificates, readCertificateSettings } from "./ensemble_certificates.ts";
 import { Launcher } from "./launcher.ts";
 import { computeConsolePort, hasDefaultPorts, type Layout } from "../lib/local_ensemble/layout.ts";
+import { readLayout } from "../lib/local_ensemble/read_layout.ts";
 import { stopOrphanedServers } from "./leftovers.ts";
 import { checkSettings, findIgnoredSettings, parseSettings } from "./settings.ts";
 import { makeDirectory } from "../lib/kit/files/make_directory.ts";
@@ -53,7 +53,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   if (before !== undefined) notices.push(...describeSizeMismatch(before, voters, flags.observers, dataDir));
   const used = before === undefined
     ? []
-    : readCertificateSettings(dataDir, serverPaths(dataDir, before.nodes[0].id).config);
+    : readCertificateSettings(dataDir, serverPaths(dataDir, before.servers[0].id).config);
   const isSecure = flags.tls === true || used.length > 0;
   const settings = [...(flags.tls === true ? buildTlsSettings(dataDir) : used), ...parseSettings(flags)];
   const ignored = findIgnoredSettings(settings);

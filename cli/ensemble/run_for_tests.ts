@@ -9,7 +9,6 @@
 import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { isProcessRunning } from "../../src/io/process/is_running.ts";
 import { clients, linkBothWays } from "../../src/local_ensemble/links.ts";
 import { freePorts } from "../../src/local_ensemble/local_ensemble.ts";
@@ -40,16 +39,15 @@ const leftoverMsMin = 3600 * 1000;
 export async function runForTests(voters: number): Promise<void> {
   // When a test times out, `bun test` sends SIGTERM to all child processes. Later tests need the servers.
   process.on("SIGTERM", () => {});
-  // The test may have exited. That also closes stdin.
-  process.stdout.on("error", () => {});
-  const send = (message: object) => void process.stdout.write(`${JSON.stringify(message)}\n`);
+  // `console` is quicker to start than the streams of `process`, and ignores that the test has exited.
+  const send = (message: object) => console.log(JSON.stringify(message));
   const ports = await Promise.all(Array.from({ length: voters }, freePorts));
   const network = await ProxyNetwork.open(ports);
-  const nodes = ports.map(({ client, quorum, election }, index): PlannedServer => (
+  const servers = ports.map(({ client, quorum, election }, index): PlannedServer => (
     { id: index + 1, role: "participant", clientPort: client, quorumPort: quorum, electionPort: election }
   ));
-  const layout: Layout = { zoonEnsemble: 1, basePort: ports[0].client, nodes };
-  const ids = nodes.map(({ id }) => id);
+  const layout: Layout = { basePort: ports[0].client, servers };
+  const ids = servers.map(({ id }) => id);
   const dataDir = mkdtempSync(join(tmpdir(), `zoon-testing-${process.pid}-`));
   let settings: readonly Setting[] | undefined;
   const launcher = new Launcher({
@@ -63,7 +61,7 @@ export async function runForTests(voters: number): Promise<void> {
   });
   const cut = new Set<number>();
   const handle = async (request: ControlRequest): Promise<ControlReply> => {
-    const id = "nodes" in request ? Number(request.nodes[0]) : 0;
+    const id = "servers" in request ? Number(request.servers[0]) : 0;
     // The test's clients must see their connections break before the test gets the reply.
     if (request.command === "kill") network.reset(clients, id);
     if (request.command !== "cut" && request.command !== "heal") return await launcher.handle(request);
@@ -73,7 +71,8 @@ export async function runForTests(voters: number): Promise<void> {
     return { kind: "results", results: [] };
   };
   try {
-    for await (const line of createInterface({ input: process.stdin })) {
+    for await (const line of console) {
+      if (line === "") continue;
       const { number, request } = JSON.parse(line);
       if (settings !== undefined) void handle(request).then((reply) => send({ number, reply }));
       else {

@@ -4,18 +4,21 @@ import { type EndSignal, LocalServer } from "../../src/local_ensemble/local_serv
 import { WindowsJob } from "../../src/io/process/windows_processes.ts";
 import type { ServerPaths } from "../lib/local_ensemble/ensemble_directory.ts";
 import type { PlannedServer } from "../lib/local_ensemble/layout.ts";
-import { plainEnds } from "../lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
 import { findExitReason } from "./log_reason.ts";
 
 /** Number of bytes at the end of the log that are searched to find out why the process exited. */
 const tailBytes = 64 * 1024;
+
+/** Why a server is down. */
+export type ServerEnd = Pick<LocalServerView, "cause" | "reason">;
 
 export interface ServerProcessEvents {
   /** Called before the process starts. If it throws, the process is not started. */
   onStart(): void;
   /** Called once per start, when the server is ready for clients. */
   onReady(): void;
-  onEnd(reason: string): void;
+  onEnd(end: ServerEnd): void;
 }
 
 /**
@@ -70,7 +73,7 @@ export class ServerProcess extends LocalServer {
       if (process.platform === "win32") WindowsJob.join().setKillAtExit(true);
       super.start();
     } catch (error) {
-      this.#events.onEnd(`cannot start: ${(error as Error).message}`);
+      this.#events.onEnd({ cause: "failed", reason: `cannot start: ${(error as Error).message}` });
       return;
     }
     this.#updatePidFile();
@@ -114,11 +117,11 @@ export class ServerProcess extends LocalServer {
     this.#guard = undefined;
   }
 
-  /** @returns Why the process has ended. */
-  #explainExit(how: string, sent: EndSignal | undefined, exitCode: number | null): string {
-    if (sent !== undefined) return sent === "SIGKILL" ? plainEnds.killed : plainEnds.stopped;
-    if (exitCode === 0) return plainEnds.stoppedByOther;
+  #explainExit(how: string, sent: EndSignal | undefined, exitCode: number | null): ServerEnd {
+    if (sent === "SIGKILL") return { cause: "killed", reason: "killed" };
+    if (sent === "SIGTERM") return { cause: "stopped", reason: "stopped" };
+    if (exitCode === 0) return { cause: "stoppedByOther", reason: "stopped, but not by this launcher" };
     const logged = exitCode === null ? undefined : findExitReason(this.log(tailBytes));
-    return logged === undefined ? how : `${how}: ${logged}`;
+    return { cause: "failed", reason: logged === undefined ? how : `${how}: ${logged}` };
   }
 }

@@ -57,7 +57,7 @@ export function checkSettings(
   before: Layout | undefined,
 ): string[] {
   if (settings.length === 0) return [];
-  const [server] = layout.nodes;
+  const [server] = layout.servers;
   const { id } = server;
   const { config, data } = serverPaths(dataDir, id);
   const text = before === undefined

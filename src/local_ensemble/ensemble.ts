@@ -161,7 +161,7 @@ class RunningEnsemble implements Ensemble {
     /** @returns Why the command was not carried out; undefined if it was. */
     const order = async (command: string, delayMs?: number) => {
       type Reply = { results: { done: boolean; message: string }[] };
-      const { results } = await launcher.ask<Reply>({ command, nodes: [String(id)], delayMs });
+      const { results } = await launcher.ask<Reply>({ command, servers: [String(id)], delayMs });
       // Connections that broke are reported in this turn of the event loop. So clients know it before the
       // test goes on.
       await new Promise<void>((done) => clock.endOfTurn(done));
@@ -218,8 +218,8 @@ class RunningEnsemble implements Ensemble {
 
   async leader(): Promise<EnsembleServer> {
     for (;; await sleep(leaderPollMs)) {
-      const { nodes } = await this.#launcher.ask<{ nodes: SeenServer[] }>({ command: "status" });
-      const id = findLeaderId(this.#keepReachable(nodes));
+      const { servers } = await this.#launcher.ask<{ servers: SeenServer[] }>({ command: "status" });
+      const id = findLeaderId(this.#keepReachable(servers));
       if (id !== undefined) return this.servers[id - 1];
     }
   }

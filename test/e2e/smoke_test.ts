@@ -9,7 +9,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import type { JsonReport } from "../../cli/bench/report/formats.ts";
 import { quoteForShell } from "../../cli/lib/kit/text/shell_word.ts";
-import type { LocalServerView } from "../../cli/lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../../cli/lib/local_ensemble/control_protocol.ts";
 import { isPortFree } from "../../src/local_ensemble/free_port.ts";
 import { connect } from "../../mod.ts";
 import { startEnsemble } from "../../testing.ts";

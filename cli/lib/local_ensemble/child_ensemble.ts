@@ -18,7 +18,7 @@ import { awaitWithTimeout } from "../kit/within.ts";
 import { isInMemory } from "../kit/files/emptied_directory.ts";
 import { serverPaths } from "./ensemble_directory.ts";
 import { isServing } from "../../../src/local_ensemble/server_state.ts";
-import { type LocalServerView, plainEnds } from "./server_view.ts";
+import type { LocalServerView } from "./control_protocol.ts";
 
 const startMaxMs = 60_000;
 const logTail = { bytes: 16 * 1024, lines: 20 };
@@ -38,7 +38,7 @@ export interface ChildEnsembleOptions {
 /** The events of `zoon ensemble --json` that matter here. */
 type Event =
   | { event: "ensemble"; connectionString: string; nodes: { id: number }[] }
-  | { event: "node"; node: number } & Pick<LocalServerView, "state" | "reason">
+  | { event: "node"; node: number } & Pick<LocalServerView, "state" | "reason" | "cause">
   | { event: "notice"; message: string };
 
 export class ChildEnsemble implements AsyncDisposable {
@@ -114,12 +114,12 @@ export class ChildEnsemble implements AsyncDisposable {
       this.hosts = event.connectionString;
       for (const { id } of event.nodes) this.#notServing.add(id);
     } else if (event.event === "node") {
-      const { node: server, state, reason } = event;
+      const { node: server, state, reason, cause } = event;
       if (isServing(state)) this.#notServing.delete(server);
       else this.#notServing.add(server);
       if (this.#notServing.size === 0) this.#started.resolve(true);
-      if (state !== "down" || reason === null || Object.values(plainEnds).includes(reason)) return;
-      this.#showLog(server, reason);
+      if (cause !== "failed") return;
+      this.#showLog(server, reason!);
       this.#started.resolve(failure(`the ensemble did not start, because server ${server} failed`));
     }
   }

@@ -8,7 +8,13 @@ import {
 } from "../connect/which_server/launcher_socket.ts";
 import { isLauncherRunning, readPid } from "../connect/which_server/running_ensemble.ts";
 import { awaitWithTimeout } from "../kit/within.ts";
-import { type ControlReply, controlReply, type ControlRequest } from "./control_protocol.ts";
+import {
+  type ControlReply,
+  controlReply,
+  type ControlRequest,
+  formatControlLine,
+  parseControlLine,
+} from "./control_protocol.ts";
 import { launcherPidFile, launcherSocketPath } from "./ensemble_directory.ts";
 
 /** The slowest command is `down`, which gives observers, followers and the leader 10 s each to stop. */
@@ -33,13 +39,9 @@ export async function askLauncher(
   if (answer === "absent" || (answer === "forbidden" && !await isLauncherRunning(dataDir))) return undefined;
   if (typeof answer === "string") throw explainNoAnswer(dataDir, answer);
   if (answer.line === null) throw failure("the launcher exited before it answered");
-  try {
-    return controlReply.parse(JSON.parse(answer.line));
-  } catch {
-    throw failure(
-      "the ensemble runs under another version of zoon, and this version cannot parse its answer",
-    );
-  }
+  const reply = parseControlLine(controlReply, answer.line);
+  if (reply !== undefined) return reply;
+  throw failure("the ensemble runs under another version of zoon, and this version cannot parse its answer");
 }
 
 /** Sends one line of JSON and reads the reply line, which is null if the launcher exits first. */
@@ -50,7 +52,7 @@ async function exchange(
 ): Promise<{ readonly line: string | null } | NoAnswer> {
   const socket = await connectLauncher(toSocketAddress(launcherSocketPath(dataDir)));
   if (typeof socket === "string") return socket;
-  socket.write(`${JSON.stringify(request)}\n`);
+  socket.write(formatControlLine(request));
   const line = await awaitWithTimeout(readLine(socket), maxMs);
   socket.destroy();
   return line === undefined ? "silent" : { line };

@@ -4,18 +4,45 @@
  */
 import { z } from "zod";
 import { fsyncDelayMs } from "../../../src/local_ensemble/fsync_delay.ts";
+import { localServerStates } from "../../../src/local_ensemble/server_state.ts";
 import { serverActionNames, undoneStates } from "./server_actions.ts";
-import { localServerView } from "./server_view.ts";
+
+const localServerView = z.object({
+  id: z.number(),
+  role: z.enum(["participant", "observer"]),
+  state: z.enum(localServerStates),
+  /** Why the server is down; null while it runs. */
+  reason: z.string().nullable(),
+  /** The kind of that reason. Launchers of 0.11.0 do not send it. */
+  cause: z.enum(["killed", "stopped", "stoppedByOther", "failed"]).nullable().default(null),
+  pid: z.number().nullable(),
+  /** Address for clients, `host:port`. */
+  client: z.string(),
+  quorumPort: z.number(),
+  electionPort: z.number(),
+  /** The last known zxid, in hexadecimal with `0x`. */
+  zxid: z.string().nullable(),
+  connections: z.number().nullable(),
+  rssBytes: z.number().nullable(),
+  /** True while the server is cut off from the other servers. */
+  isCut: z.boolean().default(false),
+  /** The delay that a slow disk adds to each fsync; 0 if the disk is not slow. */
+  fsyncDelayMs: z.number().default(0),
+  log: z.string(),
+});
+
+/** The state and statistics of a server. */
+export type LocalServerView = Readonly<z.infer<typeof localServerView>>;
 
 export const controlRequest = z.discriminatedUnion("command", [
   z.object({ command: z.literal("status") }),
-  /** `nodes` holds server ids or `leader`, as the user typed them. The launcher validates them. */
+  /** `servers` holds server ids or `leader`, as the user typed them. The launcher validates them. */
   z.object({
     command: z.enum(serverActionNames),
-    nodes: z.array(z.string()).max(1000),
+    servers: z.array(z.string()).max(1000),
     /** The fsync delay of the command `slow`. */
     delayMs: z.number().int().min(1).max(fsyncDelayMs.max).optional(),
-  }).refine(({ command, nodes }) => nodes.length > 0 || command in undoneStates),
+  }).refine(({ command, servers }) => servers.length > 0 || command in undoneStates),
   z.object({ command: z.literal("down") }),
 ]);
 
@@ -23,7 +50,7 @@ export const controlRequest = z.discriminatedUnion("command", [
 export type ControlRequest = z.infer<typeof controlRequest>;
 
 const actionResult = z.object({
-  node: z.number(),
+  server: z.number(),
   done: z.boolean(),
   message: z.string(),
 });
@@ -36,7 +63,7 @@ export const controlReply = z.discriminatedUnion("kind", [
     /** Process id of the launcher. */
     pid: z.number(),
     upMs: z.number(),
-    nodes: z.array(localServerView),
+    servers: z.array(localServerView),
   }),
   z.object({ kind: z.literal("results"), results: z.array(actionResult) }),
   z.object({ kind: z.literal("down") }),
@@ -46,3 +73,25 @@ export const controlReply = z.discriminatedUnion("kind", [
 
 /** The launcher's answer. */
 export type ControlReply = Readonly<z.infer<typeof controlReply>>;
+
+/** On the socket, a server is called a node. */
+const wireKeys = new Map([["server", "node"], ["servers", "nodes"]]);
+const ownKeys = new Map(wireKeys.entries().map(([own, wire]) => [wire, own]));
+
+export function formatControlLine(message: object): string {
+  return `${JSON.stringify(message, (_, value) => renameKeys(value, wireKeys))}\n`;
+}
+
+/** @returns Undefined if the line is not such a message. */
+export function parseControlLine<Message>(schema: z.ZodType<Message>, line: string): Message | undefined {
+  try {
+    return schema.parse(JSON.parse(line, (_, value) => renameKeys(value, ownKeys)));
+  } catch {
+    return undefined;
+  }
+}
+
+function renameKeys(value: unknown, names: ReadonlyMap<string, string>): unknown {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [names.get(key) ?? key, each]));
+}

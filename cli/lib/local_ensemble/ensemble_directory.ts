@@ -13,17 +13,12 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:f
 import { basename, join, resolve } from "node:path";
 import { decodeLatin1 } from "../../../src/base/bytes.ts";
 import { normalizeToUtf8 } from "../../../src/base/text_files.ts";
-import { windowsLockName } from "../../../src/io/process/system_lock.ts";
 import { parseProperties } from "../../../src/quorum/properties.ts";
-import { failure } from "../kit/errors.ts";
 import { launcherSocketName } from "../connect/which_server/launcher_socket.ts";
 import { launcherPidName, layoutName } from "../connect/which_server/running_ensemble.ts";
-import { type Layout, layoutSchema, type PlannedServer } from "./layout.ts";
+import type { Layout, PlannedServer } from "./layout.ts";
 import { newServerZooCfg, type Setting, withPorts, withSettings } from "./server_zoo_cfg.ts";
 import { writeAtomically } from "../kit/files/replace_file.ts";
-
-/** Files that a killed launcher leaves behind. A directory with nothing else counts as empty. */
-const launcherFiles: readonly string[] = [".zoon.lock", windowsLockName, launcherPidName, launcherSocketName];
 
 export type ServerPaths = Readonly<ReturnType<typeof serverPaths>>;
 
@@ -53,52 +48,9 @@ export function isEnsemble(directory: string): boolean {
   return existsSync(join(directory, layoutName));
 }
 
-/**
- * Reads which ensemble a directory holds.
- *
- * @returns undefined if the directory is empty or missing.
- * @throws {CliError} If it holds something else, which stays untouched.
- */
-export function readLayout(directory: string): Layout | undefined {
-  const names = listDirectory(directory);
-  if (names === undefined || names.every((name) => launcherFiles.includes(name))) return undefined;
-  if (!names.includes(layoutName)) {
-    const some = names.slice(0, 3).join(", ") + (names.length > 3 ? ", …" : "");
-    throw failure(
-      `${directory} is not an ensemble directory, and is not empty (${some}): choose another --data-dir`,
-    );
-  }
-  const path = join(directory, layoutName);
-  const layout = layoutSchema.safeParse(readJsonFile(path));
-  if (layout.success) return layout.data;
-  const [{ path: keys, message }] = layout.error.issues;
-  const issue = keys.length === 0 ? "it is not a JSON object" : `${keys.map(String).join(".")}: ${message}`;
-  throw failure(`${path} is not in the format that zoon writes (${issue}): choose another --data-dir`);
-}
-
-function listDirectory(directory: string): string[] | undefined {
-  try {
-    // Ignore the metadata files that file managers create in any directory they display.
-    return readdirSync(directory).filter((name) => !/^(?:\.DS_Store|desktop\.ini|Thumbs\.db)$/.test(name));
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    if (code === "ENOENT") return undefined;
-    const reason = code === "ENOTDIR" ? "it is not a directory" : message;
-    throw failure(`cannot use ${directory}: ${reason}`);
-  }
-}
-
-function readJsonFile(path: string): unknown {
-  try {
-    return JSON.parse(readFileSync(path, "utf8"));
-  } catch {
-    return undefined;
-  }
-}
-
 /** Deletes the servers of an ensemble with their data. Other files in the directory stay. */
 export function wipeEnsemble(directory: string, layout: Layout): void {
-  for (const { id } of layout.nodes) {
+  for (const { id } of layout.servers) {
     rmSync(serverPaths(directory, id).home, { recursive: true, force: true });
   }
   rmSync(join(directory, layoutName), { force: true });
@@ -118,8 +70,9 @@ export function writeEnsemble(
 ): void {
   // This file is written first, so that after a crash the next start knows the ensemble and writes the
   // missing files.
-  writeText(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
-  for (const server of layout.nodes) {
+  const stored = { zoonEnsemble: 1, basePort: layout.basePort, nodes: layout.servers };
+  writeText(join(directory, layoutName), `${JSON.stringify(stored, null, 2)}\n`);
+  for (const server of layout.servers) {
     const { home, config } = serverPaths(directory, server.id);
     const planned = previewServerZooCfg(directory, layout, server, settings, before);
     writeMissingFiles(directory, layout, server, settings);

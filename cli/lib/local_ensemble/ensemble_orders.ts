@@ -5,7 +5,7 @@ import { getProgramName } from "../kit/self.ts";
 import { formatDuration } from "../kit/text/quantities.ts";
 import { askLauncher } from "./control_client.ts";
 import type { ControlReply, ControlRequest } from "./control_protocol.ts";
-import { readLayout } from "./ensemble_directory.ts";
+import { readLayout } from "./read_layout.ts";
 import type { ServerAction } from "./server_actions.ts";
 import { formatServerTable } from "./server_table.ts";
 import { findLeaderId } from "../../../src/local_ensemble/server_state.ts";
@@ -20,7 +20,7 @@ export function fetchEnsembleState(dataDir: string): Promise<Reply<"status">> {
 
 /** Runs `ensemble status`, which succeeds if there is a leader. */
 export async function showEnsemble(dataDir: string): Promise<ServersAnswer> {
-  const { nodes: servers, pid, upMs } = await fetchEnsembleState(dataDir);
+  const { servers, pid, upMs } = await fetchEnsembleState(dataDir);
   const leader = findLeaderId(servers) ?? null;
   const connectionString = servers.map(({ client }) => client).join(",");
   return {
@@ -49,12 +49,12 @@ export async function runServerAction(
   servers: readonly string[],
   delayMs?: number,
 ): Promise<ServersAnswer> {
-  const request = { command: action, nodes: [...servers], delayMs };
+  const request = { command: action, servers: [...servers], delayMs };
   const { results } = await sendCommand(dataDir, request, "results");
   const problems = results.filter(({ done }) => !done).map(({ message }) => message);
   return {
     text: () => joinLines(results.filter(({ done }) => done).map(({ message }) => message)),
-    json: { command: action, results },
+    json: { command: action, results: results.map(({ server, ...rest }) => ({ node: server, ...rest })) },
     isGood: problems.length === 0,
     problems,
   };

@@ -4,7 +4,7 @@ import { type Cell, type Column, formatTableLines, type TableOptions } from "../
 import type { Layout } from "./layout.ts";
 import { ensembleHost } from "../connect/which_server/running_ensemble.ts";
 import type { LocalServerState } from "../../../src/local_ensemble/server_state.ts";
-import type { LocalServerView } from "./server_view.ts";
+import type { LocalServerView } from "./control_protocol.ts";
 
 export const stateStyles: Readonly<Record<LocalServerState, Style>> = {
   starting: "yellow",
@@ -73,7 +73,7 @@ const planColumns: readonly Column[] = [
 export function formatLayoutTable(layout: Layout, directory: string): string[] {
   return formatTableLines(
     planColumns,
-    layout.nodes.map((server): Cell[] => [
+    layout.servers.map((server): Cell[] => [
       String(server.id),
       server.role === "observer" ? "observer" : "voter",
       `${ensembleHost}:${server.clientPort}`,

@@ -45,11 +45,11 @@ export function newServerZooCfg(
   let text =
     `# Server ${server.id} of a local ensemble, made by "zoon ensemble". Edits stay until --fresh.\n`;
   const voters = countLayoutVoters(layout);
-  const alone: readonly Setting[] = voters === 1 && layout.nodes.length > 1
+  const alone: readonly Setting[] = voters === 1 && layout.servers.length > 1
     ? [["standaloneEnabled", "false"]]
     : [];
   const chosen = new Map([["dataDir", dataDir], ...localSettings, ...alone, ...settings]);
-  for (const each of layout.nodes) chosen.getOrInsert(`server.${each.id}`, formatServerLine(each));
+  for (const each of layout.servers) chosen.getOrInsert(`server.${each.id}`, formatServerLine(each));
   for (const [key, value] of chosen) text += `${key}=${escapeValue(value)}\n`;
   return text;
 }
@@ -74,8 +74,8 @@ export function withSettings(text: string, settings: readonly Setting[]): string
  */
 export function withPorts(text: string, from: Layout, to: Layout): string {
   const moved = new Map<string, string>();
-  from.nodes.forEach((server, index) => {
-    const target = to.nodes[index];
+  from.servers.forEach((server, index) => {
+    const target = to.servers[index];
     moved.set(String(server.clientPort), String(target.clientPort));
     moved.set(String(server.quorumPort), String(target.quorumPort));
     moved.set(String(server.electionPort), String(target.electionPort));

@@ -7,7 +7,7 @@ import { ensembleDirWithoutFlag, formatDataDirFlag } from "../connect/which_serv
 import type { Place } from "../connect/which_server/place.ts";
 import { ensembleHost, readEnsemble } from "../connect/which_server/running_ensemble.ts";
 import { getProgramName } from "../kit/self.ts";
-import type { LocalServerView } from "../local_ensemble/server_view.ts";
+import type { LocalServerView } from "../local_ensemble/control_protocol.ts";
 import { examineServer, type ServerEvidence } from "./server_evidence.ts";
 import { parseWaiting } from "./waiting.ts";
 
@@ -60,7 +60,7 @@ async function fetchServers(dataDir: string, timeoutMs: number): Promise<readonl
   const { askLauncher } = await import("../local_ensemble/control_client.ts");
   try {
     const reply = await askLauncher(dataDir, { command: "status" }, timeoutMs);
-    return reply?.kind === "status" ? reply.nodes : [];
+    return reply?.kind === "status" ? reply.servers : [];
   } catch (error) {
     if (error instanceof CliError) return [];
     throw error;

@@ -9,7 +9,7 @@ import {
   stopLocalEnsemble,
 } from "../../lib/local_ensemble/ensemble_orders.ts";
 import type { ServerAction } from "../../lib/local_ensemble/server_actions.ts";
-import { hasSettled } from "../../lib/local_ensemble/server_view.ts";
+import { hasSettled } from "../../lib/local_ensemble/has_settled.ts";
 import type { ServersAnswer } from "../../lib/kit/servers_answer.ts";
 import { askStatus } from "../../lib/status/status_answer.ts";
 import type { Answer, Call, Shell } from "../shell_command.ts";
@@ -48,7 +48,7 @@ export async function runEnsembleAction(
   const endMs = performance.now() + settleMaxMs;
   while (
     !shell.signal.aborted && performance.now() < endMs &&
-    !hasSettled((await fetchEnsembleState(dataDir)).nodes)
+    !hasSettled((await fetchEnsembleState(dataDir)).servers)
   ) {
     await Bun.sleep(settlePollMs);
   }

@@ -2,7 +2,7 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { findPortOwner } from "../../../cli/lib/kit/process/port_owner.ts";
-import { readLayout } from "../../../cli/lib/local_ensemble/ensemble_directory.ts";
+import { readLayout } from "../../../cli/lib/local_ensemble/read_layout.ts";
 import { computeConsolePort } from "../../../cli/lib/local_ensemble/layout.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { unshare } from "../../kit/processes/namespaces.ts";

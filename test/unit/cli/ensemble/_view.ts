@@ -1,5 +1,5 @@
 import type { LocalServerState } from "../../../../src/local_ensemble/server_state.ts";
-import type { LocalServerView } from "../../../../cli/lib/local_ensemble/server_view.ts";
+import type { LocalServerView } from "../../../../cli/lib/local_ensemble/control_protocol.ts";
 
 /** A server for tests. */
 export function view(
@@ -13,6 +13,7 @@ export function view(
     role: "participant",
     state,
     reason: null,
+    cause: null,
     pid: down ? null : 4000 + id,
     client: `127.0.0.1:${2180 + id}`,
     quorumPort: 2280 + id,

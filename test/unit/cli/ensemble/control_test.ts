@@ -31,17 +31,28 @@ function send(path: string, text: string): Promise<string> {
 }
 
 describe("commands", () => {
+  test("call a server a node on the socket, as the last release does", async () => {
+    const path = freshPath();
+    const control = await serveControl(path, (request) => {
+      expect(request).toEqual({ command: "kill", servers: ["2"] });
+      return Promise.resolve({ kind: "results", results: [{ server: 2, done: true, message: "" }] });
+    });
+    expect(await send(path, '{"command":"kill","nodes":["2"]}\n'))
+      .toBe('{"kind":"results","results":[{"node":2,"done":true,"message":""}]}\n');
+    await control.close();
+  });
+
   test("reach the launcher, and its answers come back", async () => {
     const path = freshPath();
     const heard: ControlRequest[] = [];
-    const status: ControlReply = { kind: "status", pid: 1, upMs: 2, nodes: [view(1, "leader")] };
+    const status: ControlReply = { kind: "status", pid: 1, upMs: 2, servers: [view(1, "leader")] };
     const control = await serveControl(path, (request) => {
       heard.push(request);
       return Promise.resolve(status);
     });
     expect(await askLauncher(dirname(path), { command: "status" })).toEqual(status);
-    expect(await askLauncher(dirname(path), { command: "kill", nodes: ["1", "leader"] })).toEqual(status);
-    expect(heard).toEqual([{ command: "status" }, { command: "kill", nodes: ["1", "leader"] }]);
+    expect(await askLauncher(dirname(path), { command: "kill", servers: ["1", "leader"] })).toEqual(status);
+    expect(heard).toEqual([{ command: "status" }, { command: "kill", servers: ["1", "leader"] }]);
     await control.close();
     expect(existsSync(path)).toBe(false);
   });

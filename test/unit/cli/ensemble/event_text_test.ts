@@ -65,7 +65,7 @@ test("JSON displays write one object per line", () => {
   let out = "";
   const json = createJsonDisplay((text) => out += text);
   json.reportEvent({ event: "ensemble", layout, dataDir: "./e" });
-  json.reportEvent({ event: "server", server: view(1, "down", { reason: "killed" }) });
+  json.reportEvent({ event: "server", server: view(1, "down", { reason: "killed", cause: "killed" }) });
   json.reportEvent({
     event: "ready",
     connectionString: "127.0.0.1:2181",
@@ -75,11 +75,12 @@ test("JSON displays write one object per line", () => {
   });
   const time = expect.stringMatching(/^\d{4}-.*Z$/);
   expect(out.trimEnd().split("\n").map((line) => JSON.parse(line))).toEqual([
-    { time, event: "ensemble", connectionString: "127.0.0.1:2181", dataDir: "./e", nodes: layout.nodes },
+    { time, event: "ensemble", connectionString: "127.0.0.1:2181", dataDir: "./e", nodes: layout.servers },
     {
       time,
       event: "node",
       node: 1,
+      cause: "killed",
       state: "down",
       reason: "killed",
       pid: null,

@@ -53,7 +53,7 @@ class TestEnsemble {
       layout,
       dataDir: directory,
       command: [process.execPath, stub],
-      writeMissingFiles: (node) => writeMissingFiles(directory, layout, node, []),
+      writeMissingFiles: (server) => writeMissingFiles(directory, layout, server, []),
       display: {
         reportEvent: (event) => {
           this.events.push(event);
@@ -87,9 +87,9 @@ class TestEnsemble {
 
   async order(
     command: "kill" | "stop" | "start" | "pause" | "resume",
-    ...nodes: string[]
+    ...servers: string[]
   ): Promise<string[]> {
-    const reply = await this.launcher.handle({ command, nodes });
+    const reply = await this.launcher.handle({ command, servers });
     if (reply.kind === "refused") return [`refused: ${reply.message}`];
     if (reply.kind !== "results") throw new Error(reply.kind);
     return reply.results.map(({ done, message }) => `${done ? "" : "not done: "}${message}`);
@@ -98,7 +98,7 @@ class TestEnsemble {
   async states(): Promise<LocalServerState[]> {
     const reply = await this.launcher.handle({ command: "status" });
     if (reply.kind !== "status") throw new Error(reply.kind);
-    return reply.nodes.map(({ state }) => state);
+    return reply.servers.map(({ state }) => state);
   }
 }
 
@@ -231,7 +231,7 @@ describe("commands", () => {
     ensemble.launcher.start();
     await ensemble.untilReady();
     await ensemble.order("stop", "1");
-    const { electionPort } = ensemble.layout.nodes[0];
+    const { electionPort } = ensemble.layout.servers[0];
     const other = createServer();
     await new Promise<void>((done) => other.listen(electionPort, "127.0.0.1", done));
     const [answer] = await ensemble.order("start", "1");

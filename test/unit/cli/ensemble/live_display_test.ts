@@ -88,10 +88,10 @@ describe("the start", () => {
   function start(voters: number, basePort: number): string[] {
     const layout = planLayout({ voters, observers: 0, basePort });
     const { live, screen } = display(80, 24, layout);
-    const nodes = layout.nodes.map(({ id }) => view(id, id === 3 ? "leader" : "follower"));
+    const servers = layout.servers.map(({ id }) => view(id, id === 3 ? "leader" : "follower"));
     live.reportEvent({ event: "ensemble", layout, dataDir: "/e" });
-    for (const server of nodes) live.reportEvent({ event: "server", server });
-    live.show(nodes);
+    for (const server of servers) live.reportEvent({ event: "server", server });
+    live.show(servers);
     live.reportEvent(ready);
     return [...screen.lines];
   }

@@ -42,8 +42,8 @@ class World implements MonitorHost {
   #timers: { at: number; fire: () => void }[] = [];
 
   constructor() {
-    this.monitor = new Monitor(this.processes as unknown as ServerProcess[], (node, before) => {
-      if (node.state !== before.state) this.states.push(`${node.id} ${node.state}`);
+    this.monitor = new Monitor(this.processes as unknown as ServerProcess[], (server, before) => {
+      if (server.state !== before.state) this.states.push(`${server.id} ${server.state}`);
     }, this);
   }
 
@@ -68,7 +68,7 @@ class World implements MonitorHost {
 
   end(id: number, reason: string): void {
     this.processes[id - 1].pid = undefined;
-    this.monitor.onProcessEnd(id, reason);
+    this.monitor.onProcessEnd(id, { cause: "killed", reason });
   }
 
   /** Lets time pass, and answers arrive. */

@@ -3,11 +3,11 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { join } from "node:path";
 import {
   previewServerZooCfg,
-  readLayout,
   serverPaths,
   wipeEnsemble,
   writeEnsemble,
 } from "../../../../../cli/lib/local_ensemble/ensemble_directory.ts";
+import { readLayout } from "../../../../../cli/lib/local_ensemble/read_layout.ts";
 import { readPid } from "../../../../../cli/lib/connect/which_server/running_ensemble.ts";
 import { planLayout, withBasePort } from "../../../../../cli/lib/local_ensemble/layout.ts";
 import { makeTempDir } from "../../../../kit/processes/temporary.ts";
@@ -58,12 +58,18 @@ describe("readLayout()", () => {
 });
 
 describe("writeEnsemble()", () => {
-  test("gives each node its zoo.cfg and myid, with absolute paths", () => {
+  test("gives each server its zoo.cfg and myid, with absolute paths", () => {
     write();
     expect(readdirSync(directory).sort()).toEqual(["1", "2", "ensemble.json"]);
     const { config, data } = serverPaths(directory, 2);
     expect(textOf(join(data, "myid"))).toBe("2\n");
     expect(textOf(config)).toContain(`\ndataDir=${data}\n`);
+  });
+
+  test("stores the layout in the format of version 1", () => {
+    write();
+    expect(JSON.parse(textOf(join(directory, "ensemble.json"))))
+      .toEqual({ zoonEnsemble: 1, basePort: two.basePort, nodes: two.servers });
   });
 
   test("does not change existing files, edits by hand included", () => {
@@ -81,7 +87,7 @@ describe("writeEnsemble()", () => {
 
   test("changes keys in existing files, to the text that previewServerZooCfg() gives", () => {
     write();
-    const planned = previewServerZooCfg(directory, two, two.nodes[0], [["tickTime", "100"]], two);
+    const planned = previewServerZooCfg(directory, two, two.servers[0], [["tickTime", "100"]], two);
     writeEnsemble(directory, two, [["tickTime", "100"]]);
     expect(textOf(serverPaths(directory, 1).config)).toBe(planned);
     expect(planned).toMatch(/^tickTime=100$/m);

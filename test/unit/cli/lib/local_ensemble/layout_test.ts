@@ -4,16 +4,18 @@ import {
   connectionString,
   countLayoutVoters,
   describeEnsembleSize,
-  layoutSchema,
   planLayout,
   withBasePort,
 } from "../../../../../cli/lib/local_ensemble/layout.ts";
+import { writeEnsemble } from "../../../../../cli/lib/local_ensemble/ensemble_directory.ts";
+import { readLayout } from "../../../../../cli/lib/local_ensemble/read_layout.ts";
+import { makeTempDir } from "../../../../kit/processes/temporary.ts";
 import { listServerPorts } from "../../../../../cli/ensemble/ports.ts";
 
 describe("planLayout()", () => {
   test("numbers voters from 1, observers after them, and spreads ports by hundreds", () => {
     const layout = planLayout({ voters: 2, observers: 1, basePort: 2181 });
-    expect(layout.nodes).toEqual([
+    expect(layout.servers).toEqual([
       { id: 1, role: "participant", clientPort: 2181, quorumPort: 2281, electionPort: 2381 },
       { id: 2, role: "participant", clientPort: 2182, quorumPort: 2282, electionPort: 2382 },
       { id: 3, role: "observer", clientPort: 2183, quorumPort: 2283, electionPort: 2383 },
@@ -28,7 +30,9 @@ describe("planLayout()", () => {
     const ports = listServerPorts(layout).map(({ port }) => port);
     expect(new Set(ports).size).toBe(300);
     expect(Math.max(...ports)).toBe(65_535);
-    expect(layoutSchema.parse(layout)).toEqual(layout);
+    const directory = makeTempDir();
+    writeEnsemble(directory, layout, []);
+    expect(readLayout(directory)).toEqual(layout);
   });
 });
 

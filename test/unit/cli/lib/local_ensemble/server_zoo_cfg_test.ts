@@ -21,7 +21,7 @@ const valueOf = (text: string, key: string) => parseProperties(text).get(key)?.v
 
 describe("newServerZooCfg()", () => {
   test("is a valid zoo.cfg, with all ports on 127.0.0.1", () => {
-    const config = load(newServerZooCfg(three, three.nodes[1], "/data/2", []), 2);
+    const config = load(newServerZooCfg(three, three.servers[1], "/data/2", []), 2);
     expect(config.client).toEqual({ host: "127.0.0.1", port: 2182 });
     expect(config.storage.dataDir).toBe("/data/2");
     expect(config.ensemble?.membership.servers.map(({ addresses }) => addresses[0])).toEqual([
@@ -33,21 +33,21 @@ describe("newServerZooCfg()", () => {
 
   test("lets clients have the session timeouts that real ensembles give them", () => {
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = load(
-      newServerZooCfg(three, three.nodes[0], "/d", []),
+      newServerZooCfg(three, three.servers[0], "/d", []),
     );
     expect([minSessionTimeoutMs, maxSessionTimeoutMs]).toEqual([1_000, 60_000]);
   });
 
   test("of one voter is standalone, but not when observers are to follow it", () => {
     const one = planLayout({ voters: 1, observers: 0, basePort: 2181 });
-    expect(load(newServerZooCfg(one, one.nodes[0], "/d", [])).ensemble).toBeUndefined();
+    expect(load(newServerZooCfg(one, one.servers[0], "/d", [])).ensemble).toBeUndefined();
     const observed = planLayout({ voters: 1, observers: 1, basePort: 2181 });
-    const config = load(newServerZooCfg(observed, observed.nodes[1], "/d", []), 2);
+    const config = load(newServerZooCfg(observed, observed.servers[1], "/d", []), 2);
     expect(config.ensemble?.membership.servers.map(({ observer }) => observer)).toEqual([false, true]);
   });
 
   test("takes settings over its own defaults, each key once", () => {
-    const text = newServerZooCfg(three, three.nodes[0], "/d", [["tickTime", "2000"], ["snapCount", "10"]]);
+    const text = newServerZooCfg(three, three.servers[0], "/d", [["tickTime", "2000"], ["snapCount", "10"]]);
     expect(valueOf(text, "tickTime")).toBe("2000");
     expect(valueOf(text, "snapCount")).toBe("10");
     expect(text.match(/^tickTime=/gm)).toHaveLength(1);
@@ -55,7 +55,7 @@ describe("newServerZooCfg()", () => {
 
   test("escapes paths with characters that mean something in a properties file", () => {
     for (const path of [" /leading blank", "C:\\zoon\\new", "/größe/漢字", "/a=b:c#d!"]) {
-      expect(valueOf(newServerZooCfg(three, three.nodes[0], path, []), "dataDir")).toBe(path.trim());
+      expect(valueOf(newServerZooCfg(three, three.servers[0], path, []), "dataDir")).toBe(path.trim());
     }
   });
 });

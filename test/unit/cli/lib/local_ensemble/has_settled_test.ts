@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { LocalServerState } from "../../../../../src/local_ensemble/server_state.ts";
-import { hasSettled } from "../../../../../cli/lib/local_ensemble/server_view.ts";
+import { hasSettled } from "../../../../../cli/lib/local_ensemble/has_settled.ts";
 import { view } from "../../ensemble/_view.ts";
 
 test.each([
@@ -14,8 +14,8 @@ test.each([
   ["standalone", true],
   ["down", true],
 ])("hasSettled of %s, where ! is a cut, is %p", (states, expected) => {
-  const nodes = states.split(" ").map((state, at) =>
+  const servers = states.split(" ").map((state, at) =>
     view(at + 1, state.replace("!", "") as LocalServerState, { isCut: state.endsWith("!") })
   );
-  expect(hasSettled(nodes)).toBe(expected);
+  expect(hasSettled(servers)).toBe(expected);
 });
