@@ -70,6 +70,8 @@ run(process.execPath, [
   // Bun writes bytecode only for this format. It shortens the start from 160 ms to 40 ms.
   "--format=cjs",
   "--bytecode",
+  // As in the executable. src/io/process/jit_policy.ts ends this policy when real work begins.
+  "--banner=Bun.unsafe.setJITPolicy?.(16);",
   "--outdir",
   join(lib, "cli"),
   "--entry-naming=zoon.js",

@@ -1,6 +1,6 @@
 /**
- * Most code of a short command runs once, so the executable starts with a JIT that compiles late
- * (`--compile-jit-policy`). Every process returns to the normal policy after 250 ms. A timer cannot fire
+ * Most code of a short command runs once, so the executable and the npm package start with a JIT that
+ * compiles late. Every process returns to the normal policy after 250 ms. A timer cannot fire
  * during synchronous work, so the process also returns to it once it has read 64 KiB of data or scripts.
  */
 let inputBytesLeft = 64 * 1024;
