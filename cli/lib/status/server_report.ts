@@ -57,7 +57,7 @@ export function readSrvr(text: string): ServerFinding {
   if (saysNotServing(text)) return { kind: "looking" };
   if (saysNotInWhitelist(text, "srvr")) return { kind: "forbidden" };
   const fields = parsePairs(text, ": ");
-  const mode = modes.find((each) => each === fields.get("Mode"));
+  const mode = parseServerMode(fields.get("Mode"));
   const [, zxid] = /^(0x[0-9a-f]{1,16})$/.exec(fields.get("Zxid") ?? "") ?? [];
   if (mode === undefined || zxid === undefined) {
     const problem = text === ""
@@ -84,6 +84,10 @@ export function readSrvr(text: string): ServerFinding {
       znodes: count("Node count"),
     },
   };
+}
+
+export function parseServerMode(text: string | undefined): ServerMode | undefined {
+  return modes.find((mode) => mode === text);
 }
 
 function parseFiniteNumber(text: string): number {

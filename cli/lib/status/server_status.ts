@@ -1,16 +1,17 @@
-/** The state of a server, as `status`, `health` and the console name it. */
+/** The state of a server, as `status`, `health`, `top` and the console name it. */
 import { describeSickness, getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
-import { type MonitorReport, readMntr } from "./server_report.ts";
+import { type MonitorReport, parseServerMode, readMntr } from "./server_report.ts";
 import { formatWaitReason } from "./waiting.ts";
 
-/** @returns `unknown` if the server is not allowed to answer `srvr`. */
+/** @returns `unknown` if the server is not allowed to tell its mode. */
 export function stateOf(
-  { problem, report, refused }: ServerEvidence,
+  { problem, report, isServing, figures }: ServerEvidence,
 ): ServerMode | "looking" | "unknown" | "unreachable" {
   if (problem !== undefined) return "unreachable";
-  return report?.mode ?? (refused.includes("srvr") ? "unknown" : "looking");
+  if (report !== undefined) return report.mode;
+  return isServing ? parseServerMode(figures?.get("server_state")) ?? "unknown" : "looking";
 }
 
 /** @returns Null if the server does not serve, or is not allowed to answer `mntr`. */

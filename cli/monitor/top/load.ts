@@ -1,5 +1,6 @@
 import { explainWaiting, type ServerEvidence } from "../../lib/status/server_evidence.ts";
 import { computePerSecond, computeServerRates, countLagTxns } from "../../lib/status/server_rates.ts";
+import { stateOf } from "../../lib/status/server_status.ts";
 import { formatWaitReason } from "../../lib/status/waiting.ts";
 import { computeRequestLoads, type ServerTraffic } from "./traffic.ts";
 
@@ -58,7 +59,7 @@ function computeServerLoad(
   const watches = now.figures?.get("watch_count");
   return {
     server,
-    state: describeServerState(now),
+    state: stateOf(now),
     problem: problem ?? (waiting && formatWaitReason(waiting)),
     sickness,
     ...rates,
@@ -70,12 +71,6 @@ function computeServerLoad(
     lagTxns: countLagTxns(report?.zxid, findNewestZxid(all)),
     diskBytes,
   };
-}
-
-function describeServerState({ report, problem, isServing, figures }: ServerEvidence): string {
-  if (problem !== undefined) return "unreachable";
-  if (!isServing) return "looking";
-  return report?.mode ?? figures?.get("server_state") ?? "unknown";
 }
 
 function findNewestZxid(servers: readonly ServerEvidence[]): string | undefined {
