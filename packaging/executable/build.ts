@@ -152,6 +152,8 @@ function compile(file: string, flags: string[]): void {
   const run = spawnSync(process.execPath, [
     "build",
     "--compile",
+    // Leaves out the command line of Bun, such as its package manager, and none of its APIs.
+    "--trim",
     ...bundleFlags(),
     // Bytecode shortens the start from about 45 ms to 11 ms.
     "--bytecode",
