@@ -58,7 +58,7 @@ const partsOfBun = [
   ["xxHash", "BSD-2-Clause", "Cyan4973/xxHash"],
   ["zlib-ng", "Zlib", "zlib-ng/zlib-ng"],
   ["Zstandard", "BSD-3-Clause", "facebook/zstd"],
-  // Type declarations, for Bun's own type checker.
+  // Type declarations, for Bun's own type checker. `--trim` leaves them in the executables for Windows.
   ["TypeScript", "Apache-2.0", "microsoft/TypeScript", "typescript"],
   ["types-node", "MIT", "DefinitelyTyped/DefinitelyTyped"],
   ["undici-types", "MIT", "nodejs/undici"],
