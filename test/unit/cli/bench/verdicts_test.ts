@@ -195,11 +195,11 @@ describe("a run with faults", () => {
 
   /** Server 2 of three leads. @returns Also the commands that the launcher got. */
   async function runWithFaults(words: string, { missing = 0, refused, behaviour }: Trouble = {}) {
-    const nodes = [1, 2, 3].map((id) => ({ id, state: id === 2 ? "leader" : "follower" }));
+    const servers = [1, 2, 3].map((id) => ({ id, state: id === 2 ? "leader" : "follower" }));
     const commands: string[] = [];
-    const answer = (request: { command: string; nodes?: readonly string[] }) => {
-      if (request.command === "status") return { kind: "status", nodes };
-      commands.push(`${request.command} ${request.nodes}`);
+    const answer = (request: { command: string; servers?: readonly string[] }) => {
+      if (request.command === "status") return { kind: "status", servers };
+      commands.push(`${request.command} ${request.servers}`);
       return { kind: "results", results: [{ done: request.command !== refused, message: "refused" }] };
     };
     using _launcher = spyOn(control, "askLauncher")

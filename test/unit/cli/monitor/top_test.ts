@@ -106,7 +106,8 @@ test("a server without a leader says why", () => {
     waiting_has: "an empty disk",
     waiting_next: "start it",
   };
-  const servers = [{ ...evidence("follower", { zxid: "0x0", received: 0, figures }), isServing: false }];
+  const follower = evidence("follower", { zxid: "0x0", received: 0, figures });
+  const servers = [{ ...follower, report: undefined, isServing: false }];
   expect(
     computeEnsembleLoad({ atMs: 0, traffic: [], servers }, { atMs: 1000, traffic: [], servers }).servers[0],
   ).toMatchObject({
