@@ -136,8 +136,8 @@ async function waitUntilServing(launcher: LauncherProcess, id: number): Promise<
     const { state, reason, log } = launcher.servers.get(id)!;
     if (servesWrites(state)) return;
     if (state !== "down") continue;
-    const lastLines = readLogTail(log, Infinity).trimEnd().split("\n").slice(-5);
-    throw new Error([`server ${id} did not start: ${reason}`, ...lastLines].join("\n"));
+    const lastLines = readLogTail(log, Infinity).trimEnd().split("\n").slice(-5).join("\n");
+    throw new Error(`server ${id} did not start:\n${lastLines || reason}`);
   }
 }
 
