@@ -1,6 +1,7 @@
 /** Polls all servers for their state and figures while a page is open. */
 import { describeElection, readElection } from "../../src/admin/election_text.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
+import { Poller } from "../lib/kit/poller.ts";
 import { askLauncher } from "../lib/local_ensemble/control_client.ts";
 import { findDigestMismatches } from "../lib/status/digest_findings.ts";
 import { formatLocalRemedy } from "../lib/status/local_remedy.ts";
@@ -46,7 +47,7 @@ interface Watched extends Member {
   polledMs: number;
   /** Epoch of the last election that was added to the event list for this server. */
   explainedEpoch?: number;
-  isRemoved: boolean;
+  readonly poller: Poller;
 }
 
 const noFigures: Figures = {
@@ -67,8 +68,7 @@ export class EnsembleWatch {
   readonly #happenings = new Happenings();
   #localServers: ReadonlyMap<string, LocalServerView> = new Map();
   #watchfulUntilMs = 0;
-  /** Incremented on each start, so that the loops of an earlier start exit. */
-  #round = 0;
+  readonly #launcherPoller: Poller | undefined;
   #isRunning = false;
 
   /**
@@ -85,6 +85,9 @@ export class EnsembleWatch {
     this.#ensembleDir = ensembleDir;
     this.#ask = ask;
     this.#onChange = onChange;
+    if (ensembleDir !== null) {
+      this.#launcherPoller = this.#createPoller(() => this.#fetchLauncherStatus(ensembleDir));
+    }
     this.setMembers({ members: servers.map((address) => ({ address, part: null })), quorum: null });
   }
 
@@ -114,14 +117,12 @@ export class EnsembleWatch {
   start(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    this.#round++;
-    for (const server of this.#servers) this.#startPolling(server);
-    const ensembleDir = this.#ensembleDir;
-    if (ensembleDir !== null) void this.#repeatWhileRunning(() => this.#fetchLauncherStatus(ensembleDir));
+    for (const poller of this.#pollers) void poller.pollNow();
   }
 
   stop(): void {
     this.#isRunning = false;
+    for (const poller of this.#pollers) poller.stop();
   }
 
   /** Adds and removes servers as members join and leave. */
@@ -142,12 +143,12 @@ export class EnsembleWatch {
         samples: [],
         diskAskedMs: -diskMs,
         polledMs: 0,
-        isRemoved: false,
+        poller: this.#createPoller(() => this.#poll(added)),
       };
-      if (this.#isRunning) this.#startPolling(added);
+      if (this.#isRunning) void added.poller.pollNow();
       return added;
     });
-    for (const server of before.values()) server.isRemoved = true;
+    for (const server of before.values()) server.poller.stop();
   }
 
   /** Adds a line to the list of events. */
@@ -159,22 +160,15 @@ export class EnsembleWatch {
   /** Polls more often for a while, since states are about to change. */
   pollFaster(): void {
     this.#watchfulUntilMs = performance.now() + watchfulMs;
+    if (this.#isRunning) { for (const poller of this.#pollers) void poller.pollNow(); }
   }
 
-  #startPolling(server: Watched): void {
-    void this.#repeatWhileRunning(() => this.#poll(server), () => server.isRemoved);
+  get #pollers(): Poller[] {
+    return [...this.#servers.map(({ poller }) => poller), this.#launcherPoller ?? []].flat();
   }
 
-  async #repeatWhileRunning(work: () => Promise<void>, isOver = () => false): Promise<void> {
-    const round = this.#round;
-    while (this.#isRunning && round === this.#round && !isOver()) {
-      await work();
-      // Sleep in short steps, so that a change found by another server's poll ends the wait early.
-      const dueMs = performance.now() + quietMs;
-      do await Bun.sleep(busyMs); while (
-        performance.now() < dueMs && performance.now() >= this.#watchfulUntilMs
-      );
-    }
+  #createPoller(poll: () => Promise<void>): Poller {
+    return new Poller(poll, () => performance.now() < this.#watchfulUntilMs ? busyMs : quietMs);
   }
 
   async #poll(server: Watched): Promise<void> {

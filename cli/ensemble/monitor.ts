@@ -1,4 +1,5 @@
 import { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
+import { Poller, setRealTimer, type SetTimer } from "../lib/kit/poller.ts";
 import { parseSrvrAnswer, type ServerFinding } from "../lib/status/server_report.ts";
 import type { ServerEnd, ServerProcess } from "./server_process.ts";
 import { isServing, type LocalServerState } from "../../src/local_ensemble/server_state.ts";
@@ -22,8 +23,7 @@ export interface MonitorHost {
   now(): number;
   ask(server: ServerProcess): Promise<ServerFinding>;
   rssBytes(pid: number): number | null;
-  /** Calls `fire` after `delayMs`. @returns A function that cancels the timer. */
-  setTimer(delayMs: number, fire: () => void): () => void;
+  readonly setTimer: SetTimer;
 }
 
 /** The real clock, network and processes. */
@@ -32,21 +32,15 @@ const systemMonitorHost: MonitorHost = {
   // Without TLS, whatever the environment says: the servers always accept that.
   ask: async (server) => parseSrvrAnswer(await sendFourLetterWord(server, "srvr", answerTimeoutMs, null)),
   rssBytes: readRssBytes,
-  setTimer(delayMs, fire) {
-    const timer = setTimeout(fire, delayMs);
-    return () => clearTimeout(timer);
-  },
+  setTimer: setRealTimer,
 };
 
 interface Watched {
   readonly child: ServerProcess;
   view: LocalServerView;
-  /** The poll in progress. */
-  asking: Promise<void> | undefined;
+  readonly poller: Poller;
   /** True if the server did not answer the last poll. */
   missedPoll: boolean;
-  /** Time of the next poll, in monotonic ms. */
-  askAgainAt: number;
 }
 
 /**
@@ -57,7 +51,6 @@ export class Monitor {
   readonly #host: MonitorHost;
   readonly #onChange: (server: LocalServerView, before: LocalServerView) => void;
   #changedAt: number;
-  #cancelTimer: (() => void) | undefined;
   #ended = false;
 
   /** @param onChange Called when the state or a figure of a server has changed. */
@@ -69,12 +62,12 @@ export class Monitor {
     this.#host = host;
     this.#onChange = onChange;
     this.#changedAt = host.now();
-    this.#servers = servers.map((server) => ({
-      child: server,
-      view: createInitialView(server),
-      asking: undefined,
+    const getPauseMs = () => this.#canPollSlowly() ? quietMs : busyMs;
+    this.#servers = servers.map((child) => ({
+      child,
+      view: createInitialView(child),
+      poller: new Poller(() => this.#ask(this.#find(child.id)), getPauseMs, host.setTimer.bind(host)),
       missedPoll: false,
-      askAgainAt: 0,
     }));
   }
 
@@ -102,9 +95,8 @@ export class Monitor {
       this.#updateView(server, { state: "starting", reason: null, cause: null, pid, zxid: null });
     }
     // For a resumed server, poll immediately to learn its state.
-    server.askAgainAt = 0;
     this.#changedAt = this.#host.now();
-    this.#pollDueServers();
+    void this.#poll(server);
   }
 
   /** The process of a server has ended. */
@@ -119,9 +111,8 @@ export class Monitor {
       fsyncDelayMs: 0,
     });
     // The other servers may begin an election.
-    for (const each of this.#servers) each.askAgainAt = 0;
     this.#changedAt = this.#host.now();
-    this.#pollDueServers();
+    void this.refresh();
   }
 
   /** Polls all running servers. Resolves once each has answered or timed out. */
@@ -132,39 +123,24 @@ export class Monitor {
   /** Stops polling. */
   end(): void {
     this.#ended = true;
-    this.#cancelTimer?.();
+    for (const { poller } of this.#servers) poller.stop();
   }
 
   #find(id: number): Watched {
     return this.#servers.find(({ child }) => child.id === id)!;
   }
 
-  /** Polls every server that is due, and sets the timer for the next one. */
-  #pollDueServers(): void {
-    if (this.#ended) return;
-    this.#cancelTimer?.();
-    const now = this.#host.now();
-    let next = now + quietMs;
-    for (const server of this.#servers) {
-      if (!shouldPoll(server) || server.asking !== undefined) continue;
-      if (server.askAgainAt <= now) void this.#poll(server).then(() => this.#pollDueServers());
-      else next = Math.min(next, server.askAgainAt);
-    }
-    this.#cancelTimer = this.#host.setTimer(next - now, () => this.#pollDueServers());
+  /** Polls a server now and from now on, or ends its polls if it is down or paused. */
+  async #poll(server: Watched): Promise<void> {
+    if (shouldPoll(server) && !this.#ended) await server.poller.pollNow();
+    else server.poller.stop();
   }
 
-  /** Polls a server, or waits for the poll in progress. */
-  #poll(server: Watched): Promise<void> {
-    if (!shouldPoll(server)) return Promise.resolve();
-    return server.asking ??= this.#pollNow(server).finally(() => server.asking = undefined);
-  }
-
-  async #pollNow(server: Watched): Promise<void> {
+  async #ask(server: Watched): Promise<void> {
     const { pid } = server.child;
     const finding = await this.#host.ask(server.child);
     const isCurrent = pid !== undefined && server.child.pid === pid && !server.child.isPaused;
     if (isCurrent && !this.#ended) this.#applyPollResult(server, pid, finding);
-    server.askAgainAt = this.#host.now() + (this.#canPollSlowly() ? quietMs : busyMs);
   }
 
   #applyPollResult(server: Watched, pid: number, finding: ServerFinding): void {
