@@ -118,6 +118,8 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "cli/ensemble/process_table": null,
   "cli/lib/kit/process/": null,
   "cli/lib/user_command/": null,
+  // With a mutant, this might delete the temporary files of others.
+  "cli/ensemble/run_for_tests": null,
   // No variable reaches the browser or the bundler.
   "cli/console/web/": null,
   "cli/console/bundle_page": null,
