@@ -29,7 +29,7 @@ export async function resolveZoonCommand(
   const places = { packageRoot, cache: cacheDirectory(packageRoot) };
   let bun = findBun(devDependencies.bun, places);
   if (bun === undefined) {
-    const executable = executables.find((each) => readVersion(each)?.startsWith(`zoon ${version} `));
+    const executable = executables.find((each) => readVersion(each)?.split(" ")[1] === version);
     if (executable !== undefined) return [executable];
     bun = await fetchBun(devDependencies.bun, places, notice);
   }
