@@ -28,6 +28,8 @@ const stragglersMs = 2_000;
 const noLeaderNoticeMs = 15_000;
 /** How long to wait for a server to stop, in ms. When the whole ensemble stops, slower servers are killed. */
 const stopMaxMs = 10_000;
+/** The longest time that the command `start` waits for the server to serve, in ms. */
+const startWatchMs = 5_000;
 
 const beingStopped = "the ensemble is being stopped";
 
@@ -39,8 +41,8 @@ export interface LauncherOptions {
   readonly command: readonly string[];
   readonly serverFlags?: readonly string[];
   readonly display: Display;
-  /** The longest time that the command `start` waits for the server to serve, in ms (default: 5,000). */
-  readonly startWatchMs?: number;
+  /** If true, only the command `status` polls the servers, and `start` does not wait until one serves. */
+  readonly pollsOnRequest?: boolean;
   /** Called before each start of a server, since the user may have removed its directory. */
   writeMissingFiles(server: PlannedServer): void;
 }
@@ -72,7 +74,16 @@ export class Launcher {
       })
     );
     this.#ensemble = new LocalEnsemble(servers, { dir: dataDir });
-    this.#monitor = new Monitor(servers, (server, before) => this.#onChange(server, before));
+    this.#monitor = new Monitor(
+      servers,
+      (server, before) => this.#onChange(server, before),
+      undefined,
+      options.pollsOnRequest,
+    );
+  }
+
+  get servers(): readonly ServerProcess[] {
+    return this.#ensemble.members;
   }
 
   /** Resolves once all servers are down: "stopped" as asked, or "failed" if none of them came up. */
@@ -179,7 +190,7 @@ export class Launcher {
         if (late !== undefined) return { server: id, done: false, message: late };
         const isEmpty = !existsSync(serverPaths(dataDir, id).data);
         this.#start(server);
-        await this.#waitForStart(server);
+        if (!this.#options.pollsOnRequest) await this.#waitForStart(server);
         const { state, reason, log } = this.#monitor.viewOf(id);
         if (state === "down") return fail(`${reason}; its log is ${log}`);
         const outcome = isServing(state) ? `is started: ${state}` : `is started, but is still ${state}`;
@@ -266,7 +277,7 @@ export class Launcher {
     };
     this.#waiting.add(check);
     check();
-    await awaitWithTimeout(promise, this.#options.startWatchMs ?? 5_000);
+    await awaitWithTimeout(promise, startWatchMs);
     this.#waiting.delete(check);
   }
 }

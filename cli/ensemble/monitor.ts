@@ -50,15 +50,21 @@ export class Monitor {
   readonly #servers: readonly Watched[];
   readonly #host: MonitorHost;
   readonly #onChange: (server: LocalServerView, before: LocalServerView) => void;
+  readonly #pollsOnRequest: boolean;
   #changedAt: number;
   #ended = false;
 
-  /** @param onChange Called when the state or a figure of a server has changed. */
+  /**
+   * @param onChange Called when the state or a figure of a server has changed.
+   * @param pollsOnRequest If true, only {@linkcode refresh} polls.
+   */
   constructor(
     servers: readonly ServerProcess[],
     onChange: (server: LocalServerView, before: LocalServerView) => void,
     host: MonitorHost = systemMonitorHost,
+    pollsOnRequest = false,
   ) {
+    this.#pollsOnRequest = pollsOnRequest;
     this.#host = host;
     this.#onChange = onChange;
     this.#changedAt = host.now();
@@ -96,7 +102,7 @@ export class Monitor {
     }
     // For a resumed server, poll immediately to learn its state.
     this.#changedAt = this.#host.now();
-    void this.#poll(server);
+    if (!this.#pollsOnRequest) void this.#poll(server);
   }
 
   /** The process of a server has ended. */
@@ -112,7 +118,7 @@ export class Monitor {
     });
     // The other servers may begin an election.
     this.#changedAt = this.#host.now();
-    void this.refresh();
+    if (!this.#pollsOnRequest) void this.refresh();
   }
 
   /** Polls all running servers. Resolves once each has answered or timed out. */
@@ -132,8 +138,9 @@ export class Monitor {
 
   /** Polls a server now and from now on, or ends its polls if it is down or paused. */
   async #poll(server: Watched): Promise<void> {
-    if (shouldPoll(server) && !this.#ended) await server.poller.pollNow();
-    else server.poller.stop();
+    const isDue = shouldPoll(server) && !this.#ended;
+    if (isDue) await server.poller.pollNow();
+    if (!isDue || this.#pollsOnRequest) server.poller.stop();
   }
 
   async #ask(server: Watched): Promise<void> {

@@ -18,8 +18,9 @@ import { getOwnCommand } from "../lib/kit/self.ts";
 import type { ControlReply, ControlRequest } from "../lib/local_ensemble/control_protocol.ts";
 import { writeMissingFiles } from "../lib/local_ensemble/ensemble_directory.ts";
 import type { Layout, PlannedServer } from "../lib/local_ensemble/layout.ts";
-import type { Setting } from "../lib/local_ensemble/server_zoo_cfg.ts";
+import { formatSettings, type Setting } from "../lib/local_ensemble/server_zoo_cfg.ts";
 import { Launcher } from "./launcher.ts";
+import type { ServerProcess } from "./server_process.ts";
 
 /** Timeouts are shorter still than those of `zoon ensemble`, and nothing has to survive a power cut. */
 const testSettings: readonly Setting[] = [
@@ -27,9 +28,11 @@ const testSettings: readonly Setting[] = [
   ["initLimit", "40"],
   ["syncLimit", "8"],
   ["minSessionTimeout", "500"],
+  ["maxSessionTimeout", "60000"],
+  ["maxClientCnxns", "0"],
+  ["4lw.commands.whitelist", "*"],
   ["forceSync", "no"],
-  ["reconfigEnabled", "false"],
-  ["znode.container.checkIntervalMs", "60000"],
+  ["extendedTypesEnabled", "true"],
 ];
 
 /** Younger files may belong to a process in another container, which cannot be seen from here. In ms. */
@@ -55,13 +58,20 @@ export async function runForTests(voters: number): Promise<void> {
     dataDir,
     command: getOwnCommand(),
     display: { reportEvent: send },
-    startWatchMs: 0,
+    // A test may count a server's requests or connections.
+    pollsOnRequest: true,
     writeMissingFiles: (server) =>
-      writeMissingFiles(dataDir, layout, server, [...settings!, ...listAddresses(server, ids, network)]),
+      writeMissingFiles(
+        dataDir,
+        layout,
+        server,
+        [],
+        (data) =>
+          formatSettings(new Map([["dataDir", data], ...settings!, ...listAddresses(server, ids, network)])),
+      ),
   });
   const cut = new Set<number>();
-  const handle = async (request: ControlRequest): Promise<ControlReply> => {
-    const id = "servers" in request ? Number(request.servers[0]) : 0;
+  const carryOut = async (request: ControlRequest, id: number): Promise<ControlReply> => {
     // The test's clients must see their connections break before the test gets the reply.
     if (request.command === "kill") network.reset(clients, id);
     if (request.command !== "cut" && request.command !== "heal") return await launcher.handle(request);
@@ -70,16 +80,35 @@ export async function runForTests(voters: number): Promise<void> {
     network.setBlocked(new Set(links));
     return { kind: "results", results: [] };
   };
+  /** The last command for each server. Commands take effect in the order of the test's calls. */
+  const lastCommands = new Map<number, Promise<ControlReply>>();
+  const handle = async (request: ControlRequest): Promise<ControlReply> => {
+    if (!("servers" in request)) return await launcher.handle(request);
+    const id = Number(request.servers[0]);
+    lastCommands.set(id, Promise.resolve(lastCommands.get(id)).then(() => carryOut(request, id)));
+    const reply = await lastCommands.get(id)!;
+    // Without a quorum no server gets ready.
+    const reachable = launcher.servers.filter(({ id, isRunning, isPaused }) =>
+      isRunning && !isPaused && !cut.has(id)
+    );
+    const started = reachable.find((server) => server.id === id);
+    if (request.command === "start" && started && reachable.length > voters / 2) {
+      await waitUntilReady(started);
+    }
+    return reply;
+  };
+  const begin = async (request: readonly Setting[]): Promise<string[]> => {
+    settings = [...testSettings, ...request];
+    launcher.start();
+    await Promise.all(launcher.servers.map(waitUntilReady));
+    return ids.map((id) => network.clientAddress(id));
+  };
   try {
     for await (const line of console) {
       if (line === "") continue;
       const { number, request } = JSON.parse(line);
-      if (settings !== undefined) void handle(request).then((reply) => send({ number, reply }));
-      else {
-        settings = [...testSettings, ...request];
-        launcher.start();
-        send({ number, reply: ids.map((id) => network.clientAddress(id)) });
-      }
+      const replying = settings === undefined ? begin(request) : handle(request);
+      replying.then((reply) => send({ number, reply }), (error) => send({ number, problem: error.message }));
     }
   } finally {
     await launcher.killAll();
@@ -89,12 +118,20 @@ export async function runForTests(voters: number): Promise<void> {
   process.exit();
 }
 
+/** @throws {Error} If the server ends before it serves. */
+async function waitUntilReady(server: ServerProcess): Promise<void> {
+  if (await server.ready) return;
+  throw new Error(
+    [`server ${server.id} did not start:`, ...server.log().trimEnd().split("\n").slice(-5)].join("\n"),
+  );
+}
+
 /**
  * @returns The addresses in a server's zoo.cfg. Its list of members has no client ports, with which clients
  *   such as Curator would bypass the proxies.
  */
 function listAddresses(server: PlannedServer, ids: readonly number[], network: ProxyNetwork): Setting[] {
-  const members = ids.map((id): Setting => {
+  const members = ids.length === 1 ? [] : ids.map((id): Setting => {
     const { quorum, election } = network.portsSeenBy(server.id, id);
     return [`server.${id}`, `${ensembleHost}:${quorum}:${election}`];
   });

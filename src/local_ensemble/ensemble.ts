@@ -6,8 +6,7 @@ import { SystemClock } from "../io/system_clock.ts";
 import { findZoonExecutables, resolveZoonCommand } from "../io/process/zoon_program.ts";
 import { fsyncDelayMs } from "./fsync_delay.ts";
 import { LauncherProcess, type SeenServer } from "./launcher_process.ts";
-import { readLogTail } from "./log_tail.ts";
-import { findLeaderId, servesWrites } from "./server_state.ts";
+import { findLeaderId } from "./server_state.ts";
 import { findOptionsProblem } from "../client/arguments.ts";
 
 /** Options of {@linkcode startEnsemble}. */
@@ -121,23 +120,10 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ense
   const launcher = new LauncherProcess(command, servers);
   try {
     const settings = Object.entries(config).map(([key, value]) => [key, String(value)]);
-    const ensemble = new RunningEnsemble(launcher, await launcher.ask<string[]>(settings));
-    await Promise.all(ensemble.servers.map(({ id }) => waitUntilServing(launcher, id)));
-    return ensemble;
+    return new RunningEnsemble(launcher, await launcher.ask<string[]>(settings));
   } catch (error) {
     await launcher.end();
     throw error;
-  }
-}
-
-/** @throws {Error} If the server is down before it serves. */
-async function waitUntilServing(launcher: LauncherProcess, id: number): Promise<void> {
-  for (;; await launcher.waitForChange()) {
-    const { state, reason, log } = launcher.servers.get(id)!;
-    if (servesWrites(state)) return;
-    if (state !== "down") continue;
-    const lastLines = readLogTail(log, Infinity).trimEnd().split("\n").slice(-5).join("\n");
-    throw new Error(`server ${id} did not start:\n${lastLines || reason}`);
   }
 }
 
@@ -174,9 +160,6 @@ class RunningEnsemble implements Ensemble {
       start: async () => {
         const problem = await order("start");
         if (problem !== undefined && getState() === "down") throw new Error(problem);
-        const reachable = this.#keepReachable([...launcher.servers.values()]).map((server) => server.id);
-        const hasQuorum = reachable.length > this.servers.length / 2;
-        if (hasQuorum && reachable.includes(id)) await waitUntilServing(launcher, id);
       },
       async pause() {
         const problem = await order("pause");
@@ -211,15 +194,10 @@ class RunningEnsemble implements Ensemble {
     };
   }
 
-  /** @returns The servers that run, and are neither paused nor cut off. */
-  #keepReachable(servers: readonly SeenServer[]): SeenServer[] {
-    return servers.filter(({ id, state }) => state !== "down" && state !== "paused" && !this.#cut.has(id));
-  }
-
   async leader(): Promise<EnsembleServer> {
     for (;; await sleep(leaderPollMs)) {
       const { servers } = await this.#launcher.ask<{ servers: SeenServer[] }>({ command: "status" });
-      const id = findLeaderId(this.#keepReachable(servers));
+      const id = findLeaderId(servers.filter(({ id }) => !this.#cut.has(id)));
       if (id !== undefined) return this.servers[id - 1];
     }
   }

@@ -5,8 +5,6 @@ import type { ServerWithState } from "./server_state.ts";
 
 /** What a test needs of the launcher's view of a server. */
 export interface SeenServer extends ServerWithState {
-  /** Why the server is down; null while it runs. */
-  readonly reason: string | null;
   /** Path of the server's log. */
   readonly log: string;
 }
@@ -18,9 +16,7 @@ export class LauncherProcess {
   readonly #child: ChildProcess;
   /** Resolves with the reason when the launcher has ended. */
   readonly #ended: Promise<string>;
-  readonly #replies = new Map<number, (reply: never) => void>();
-  /** Resolves at the next change of {@linkcode servers}. */
-  #changed = Promise.withResolvers<void>();
+  readonly #replies = new Map<number, PromiseWithResolvers<unknown>>();
   #requestCount = 0;
   #waitCount = 0;
 
@@ -38,26 +34,22 @@ export class LauncherProcess {
     });
     child.stdin!.on("error", () => {});
     createInterface({ input: child.stdout! }).on("line", (line) => {
-      const { number, reply, event, server } = JSON.parse(line);
-      this.#replies.get(number)?.(reply as never);
+      const { number, reply, problem, event, server } = JSON.parse(line);
+      if (event === "server") this.servers.set(server.id, server);
+      else if (problem === undefined) this.#replies.get(number)?.resolve(reply);
+      else this.#replies.get(number)!.reject(new Error(problem));
       this.#replies.delete(number);
-      if (event !== "server") return;
-      this.servers.set(server.id, server);
-      this.#changed.resolve();
-      this.#changed = Promise.withResolvers();
     });
   }
 
-  /** @throws {Error} If the launcher has ended. */
-  ask<Reply>(request: object): Promise<Reply> {
+  /** @throws {Error} If a server does not start, or the launcher has ended. */
+  async ask<Reply>(request: object): Promise<Reply> {
     const number = this.#requestCount++;
     this.#child.stdin!.write(`${JSON.stringify({ number, request })}\n`);
-    return this.#waitFor(new Promise<Reply>((done) => this.#replies.set(number, done)));
-  }
-
-  /** Waits until a server changes its state. @throws {Error} If the launcher has ended. */
-  waitForChange(): Promise<void> {
-    return this.#waitFor(this.#changed.promise);
+    const reply = this.#replies.getOrInsert(number, Promise.withResolvers()).promise;
+    const failure = this.#ended.then((why) => Promise.reject(new Error(`the ensemble has ended: ${why}`)));
+    this.#countWaits(1);
+    return await Promise.race([reply, failure]).finally(() => this.#countWaits(-1)) as Reply;
   }
 
   /** Resolves when the servers have ended and their files are deleted. */
@@ -65,12 +57,6 @@ export class LauncherProcess {
     this.#countWaits(1);
     this.#child.stdin!.end();
     await this.#ended;
-  }
-
-  async #waitFor<Result>(result: Promise<Result>): Promise<Result> {
-    this.#countWaits(1);
-    const failure = this.#ended.then((why) => Promise.reject(new Error(`the ensemble has ended: ${why}`)));
-    return await Promise.race([result, failure]).finally(() => this.#countWaits(-1));
   }
 
   /** The launcher keeps the test's process alive only while the test waits for it. */

@@ -91,12 +91,13 @@ export function writeMissingFiles(
   layout: Layout,
   server: PlannedServer,
   settings: readonly Setting[],
+  formatZooCfg = (data: string) => newServerZooCfg(layout, server, data, settings),
 ): void {
   const { config, data } = serverPaths(directory, server.id);
   mkdirSync(data, { recursive: true });
   const myid = join(data, "myid");
   if (!existsSync(myid)) writeText(myid, `${server.id}\n`);
-  if (!existsSync(config)) writeText(config, newServerZooCfg(layout, server, data, settings));
+  if (!existsSync(config)) writeText(config, formatZooCfg(data));
 }
 
 /** @returns The text that {@link writeEnsemble} would write to a server's zoo.cfg. */

@@ -42,7 +42,7 @@ export function newServerZooCfg(
   dataDir: string,
   settings: readonly Setting[],
 ): string {
-  let text =
+  const comment =
     `# Server ${server.id} of a local ensemble, made by "zoon ensemble". Edits stay until --fresh.\n`;
   const voters = countLayoutVoters(layout);
   const alone: readonly Setting[] = voters === 1 && layout.servers.length > 1
@@ -50,8 +50,14 @@ export function newServerZooCfg(
     : [];
   const chosen = new Map([["dataDir", dataDir], ...localSettings, ...alone, ...settings]);
   for (const each of layout.servers) chosen.getOrInsert(`server.${each.id}`, formatServerLine(each));
-  for (const [key, value] of chosen) text += `${key}=${escapeValue(value)}\n`;
-  return text;
+  return comment + formatSettings(chosen);
+}
+
+export function formatSettings(settings: ReadonlyMap<string, string>): string {
+  return [...settings].map(([key, value]) =>
+    `${key}=${escapeValue(value)}
+`
+  ).join("");
 }
 
 function formatServerLine({ role, clientPort, quorumPort, electionPort }: PlannedServer): string {

@@ -8,8 +8,14 @@ import { startEnsemble } from "../../../testing.ts";
 import { runProcessSync, startProcess } from "../../kit/processes/process.ts";
 import { makeTempDir } from "../../kit/processes/temporary.ts";
 import { until } from "../../kit/wait.ts";
+import { fourLetterWord } from "../../../src/local_ensemble/four_letter_word.ts";
 
 const root = join(import.meta.dir, "../../..");
+
+function srvr(address: string): Promise<string> {
+  const [host, port] = address.split(":");
+  return fourLetterWord({ host, port: Number(port) }, "srvr");
+}
 
 test("a leader that is cut off is replaced, and follows once it is healed", async () => {
   await using ensemble = await startEnsemble({ servers: 3, config: { holdClientsMs: 60_000 } });
@@ -54,6 +60,38 @@ test("an order that changes nothing is no error, and a start waits only with a q
   expect((await zk.getData("/zookeeper/config")).text).toMatch(/^server\.1=[^;]*$/);
   await ensemble.stop();
   expect((await first.kill().catch((error) => error)).message).toStartWith("the ensemble has ended");
+});
+
+test("orders take effect in the order of the calls, also if nobody waits for them", async () => {
+  await using ensemble = await startEnsemble({ servers: 1 });
+  const [server] = ensemble.servers;
+  await server.kill();
+  await Promise.allSettled([server.start(), server.kill()]);
+  expect((await server.slowDisk().catch((error) => error)).message).toBe(
+    "server 1 is down: start() it first",
+  );
+});
+
+test("a start waits for a quorum that has a resumed server", async () => {
+  await using ensemble = await startEnsemble({ servers: 3 });
+  const [first, second, third] = ensemble.servers;
+  await Promise.all([second.kill(), third.kill(), first.pause()]);
+  await Promise.all([first.resume(), second.start()]);
+  expect(await srvr(second.address)).toMatch(/^Mode: (leader|follower)$/m);
+});
+
+test("a server gets no request and no setting that the test has not given it", async () => {
+  const config = { maxClientCnxns: 1, "zookeeper.znode.container.checkIntervalMs": 50 };
+  await using ensemble = await startEnsemble({ servers: 1, config });
+  const [server] = ensemble.servers;
+  expect(await srvr(server.address)).toContain("Received: 1\n");
+  await using zk = await connect(server.address);
+  await server.start();
+  await zk.create("/c", "", { mode: "container" });
+  await zk.create("/c/child", "");
+  await zk.delete("/c/child");
+  await until("the container is removed", async () => await zk.exists("/c") === null, 30_000);
+  expect(server.log()).not.toMatch(/Only one server|ignores these keys/);
 });
 
 test("a paused server does not reply until it is resumed", async () => {
