@@ -216,7 +216,7 @@ export class Launcher {
   }
 
   async #reportElection(leader: number, epoch: number): Promise<void> {
-    if (epoch <= this.#explainedEpoch) return;
+    if (epoch <= this.#explainedEpoch || this.#options.pollsOnRequest) return;
     this.#explainedEpoch = epoch;
     const election = readElection(parseMntrFigures(await this.#ensemble.member(leader).word("mntr")));
     if (election === undefined || this.#stopping !== undefined) return;

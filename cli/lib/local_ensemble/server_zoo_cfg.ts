@@ -54,10 +54,7 @@ export function newServerZooCfg(
 }
 
 export function formatSettings(settings: ReadonlyMap<string, string>): string {
-  return [...settings].map(([key, value]) =>
-    `${key}=${escapeValue(value)}
-`
-  ).join("");
+  return [...settings].map(([key, value]) => `${key}=${escapeValue(value)}\n`).join("");
 }
 
 function formatServerLine({ role, clientPort, quorumPort, electionPort }: PlannedServer): string {
