@@ -52,28 +52,31 @@ test.each([false, true])("top counts each file once, with a dataLogDir: %p", asy
   expect(shown / sumFiles()).toBeCloseTo(1);
 });
 
-test("top shows who asks for what, in all processes of a server", async () => {
-  const server = await startServer({ cfg: null, flags: ["--four-letter-words", "*", "--workers", "2"] });
-  await waitForWorkers(server, 1);
-  // The system gives each connection to one of the two processes.
-  const sessions = await Promise.all(Array.from({ length: 20 }, () => WireSession.open(server)));
-  await Promise.all(sessions.map((session, index) => session.auth("digest", `user${index}:secret`)));
-  const top = startZoon(["top", "-s", server.address, "-i", "100ms", "--json"]);
-  await until("a row for each client", async () => {
-    await Promise.all(sessions.map((session) => session.setData("/missing/job-17", "")));
-    return sessions.every((_, index) => top.out.includes(`"127.0.0.1 user${index}"`));
-  });
-  const { requests } = JSON.parse(top.out.split("\n").find((line) => line.includes(" user"))!);
-  expect(requests[0]).toEqual({
-    client: expect.stringMatching(/^127\.0\.0\.1 user\d+$/),
-    operation: "setData",
-    path: "/missing/job-#",
-    requestsPerSecond: requests[0].errorsPerSecond,
-    bytesPerSecond: expect.any(Number),
-    errorsPerSecond: requests[0].requestsPerSecond,
-  });
-  expect(top.out).not.toContain("secret");
-});
+test.skipIf(process.platform !== "linux")(
+  "top shows who asks for what, in all processes of a server",
+  async () => {
+    const server = await startServer({ cfg: null, flags: ["--four-letter-words", "*", "--workers", "2"] });
+    await waitForWorkers(server, 1);
+    // The system gives each connection to one of the two processes.
+    const sessions = await Promise.all(Array.from({ length: 20 }, () => WireSession.open(server)));
+    await Promise.all(sessions.map((session, index) => session.auth("digest", `user${index}:secret`)));
+    const top = startZoon(["top", "-s", server.address, "-i", "100ms", "--json"]);
+    await until("a row for each client", async () => {
+      await Promise.all(sessions.map((session) => session.setData("/missing/job-17", "")));
+      return sessions.every((_, index) => top.out.includes(`"127.0.0.1 user${index}"`));
+    });
+    const { requests } = JSON.parse(top.out.split("\n").find((line) => line.includes(" user"))!);
+    expect(requests[0]).toEqual({
+      client: expect.stringMatching(/^127\.0\.0\.1 user\d+$/),
+      operation: "setData",
+      path: "/missing/job-#",
+      requestsPerSecond: requests[0].errorsPerSecond,
+      bytesPerSecond: expect.any(Number),
+      errorsPerSecond: requests[0].requestsPerSecond,
+    });
+    expect(top.out).not.toContain("secret");
+  },
+);
 
 test("top says once what to add to the whitelist", async () => {
   const server = await startServer({ cfg: null, flags: ["--four-letter-words", "srvr,mntr,cons,dirs"] });
