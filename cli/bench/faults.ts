@@ -46,7 +46,7 @@ export interface FaultEvent {
   readonly action: Fault["action"];
   atMs: number;
   /** Id of the affected server, and its state before the fault; both null for a `run:` command. */
-  node: number | null;
+  server: number | null;
   state: string | null;
   /** When the fault was undone, or its command ended; null if neither happened. */
   endedAtMs: number | null;
@@ -104,7 +104,7 @@ export class Faults {
 
   /** A message for each fault that is not undone yet. */
   get leftovers(): string[] {
-    return this.#events.flatMap(({ action, node: server, endedAtMs }) =>
+    return this.#events.flatMap(({ action, server, endedAtMs }) =>
       action === "run" || server === null || endedAtMs !== null
         ? []
         : `to undo the fault: ${this.#formatUndoCommand(action, server)}`
@@ -185,7 +185,7 @@ export class Faults {
 
   /** Waits until the affected servers serve again. Otherwise the next fault might break the quorum. */
   async #awaitRejoin(bench: Bench): Promise<void> {
-    const hit = this.#events.flatMap(({ node: server, problem }) => problem === null ? server ?? [] : []);
+    const hit = this.#events.flatMap(({ server, problem }) => problem === null ? server ?? [] : []);
     for (const endMs = this.#nowMs + rejoinMs; hit.length > 0 && !bench.stopped && this.#nowMs < endMs;) {
       const servers = await this.#fetchServers().catch(() => []);
       if (servers.every(({ id, state }) => !hit.includes(id) || isServing(state))) return;
@@ -198,7 +198,7 @@ export class Faults {
    * continues without that server.
    */
   get #spans(): FaultSpan[] {
-    return this.#events.flatMap(({ fault, action, node: server, atMs, endedAtMs }) => {
+    return this.#events.flatMap(({ fault, action, server, atMs, endedAtMs }) => {
       if (action !== "run" && server === null) return [];
       const { lengthMs } = this.#faults.find(({ text }) => text === fault)!;
       const isInstant = (action === "kill" || action === "stop") && lengthMs === Infinity;
@@ -218,7 +218,7 @@ export class Faults {
     const isOverBy = (ms: number) =>
       awaitWithTimeout(this.#isOver.promise, Math.max(0, ms + 1 - this.#nowMs));
     if (await isOverBy(atMs)) return;
-    const unknown = { node: null, state: null, endedAtMs: null, problem: null };
+    const unknown = { server: null, state: null, endedAtMs: null, problem: null };
     const event: FaultEvent = { fault: text, action, atMs: this.#nowMs, ...unknown };
     this.#events.push(event);
     try {
@@ -227,7 +227,7 @@ export class Faults {
       if (server === undefined) {
         throw new Error(`the ensemble did not have ${describeSubject(subject)} at that time`);
       }
-      Object.assign(event, { node: server.id, state: server.state, atMs: this.#nowMs });
+      Object.assign(event, { server: server.id, state: server.state, atMs: this.#nowMs });
       const baseDelayMs = this.#local.fsyncDelayMs;
       await this.#sendAction(action, server.id, baseDelayMs + (delayMs ?? fsyncDelayMs.default));
       await isOverBy(Math.min(atMs + lengthMs, durationMs));
@@ -294,8 +294,7 @@ function selectServer(
   servers: readonly LocalServerView[],
   events: readonly FaultEvent[] = [],
 ) {
-  const isHit = (id: number) =>
-    events.some(({ node: server, endedAtMs }) => server === id && endedAtMs === null);
+  const isHit = (id: number) => events.some(({ server, endedAtMs }) => server === id && endedAtMs === null);
   const hasRole = ({ id, state }: LocalServerView) =>
     !isHit(id) && subject === (isLeading(state) ? "leader" : state);
   return servers.find((server) => String(server.id) === subject || hasRole(server));

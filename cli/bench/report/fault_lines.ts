@@ -78,7 +78,7 @@ export function describeFaults(
 }
 
 function describeFaultEvent(
-  { fault, action, node: server, state, atMs, endedAtMs }: FaultEvent,
+  { fault, action, server, state, atMs, endedAtMs }: FaultEvent,
   durationMs: number,
 ): string {
   if (action === "run") {

@@ -13,6 +13,7 @@ import { formatErrorCounts } from "./numbers.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
 import type { Table } from "./tables.ts";
+import type { FaultReport } from "../faults.ts";
 
 /** @returns The text on one line, without terminal control characters. */
 export function toSingleLine(text: string): string {
@@ -157,7 +158,7 @@ export function formatCsv({ results, ensembles, parameters, series, stopped, var
 
 export type JsonReport = ReturnType<typeof toJsonReport>;
 
-/** @returns What `--json` prints, which says `cluster` for an ensemble. */
+/** @returns What `--json` prints, which says `cluster` for an ensemble, and `node` for a server. */
 export function toJsonReport(
   { event, date, machine, stopped, parameters, ensembles, results, ...rest }: Report,
 ) {
@@ -172,7 +173,14 @@ export function toJsonReport(
       cluster: hosts,
       clusterIndex: ensembleIndex,
       ...result,
+      faults: toJsonFaults(result.faults),
     })),
     ...rest,
+    faults: toJsonFaults(rest.faults),
   };
+}
+
+function toJsonFaults(faults: FaultReport | undefined) {
+  return faults &&
+    { ...faults, events: faults.events.map(({ server, ...event }) => ({ ...event, node: server })) };
 }

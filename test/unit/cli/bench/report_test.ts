@@ -454,7 +454,7 @@ describe("names from servers and flags", () => {
     fault: `run:${name}@1s`,
     action: "run",
     atMs: 500,
-    node: null,
+    server: null,
     state: null,
     endedAtMs: 600,
     problem: null,
