@@ -33,7 +33,7 @@ const ofShell = e2e(
   "cli/shell/import",
   "cli/shell/plan_properties",
 );
-const ofData = e2e("cli/data/offline_tools", "cli/data/look_back", "cli/data/purge", "cli/data/backup");
+const ofData = e2e("cli/data/offline_tools", "cli/data/look_back", "cli/data/backup");
 const ofCoordinate = e2e("cli/coordinate/watch_command", "cli/coordinate/coordinate", "cli/command_safety");
 const ofEnsemble = e2e(
   "cli/ensemble/ensemble",
@@ -69,7 +69,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/recipes/": unit("recipes"),
   "src/jute/": unit("jute", "protocol"),
   "src/metrics/": unit("metrics", "admin"),
-  "src/storage/": ["test/unit/storage/", ...simulator, "test/e2e/cli/data/backup_test.ts"],
+  "src/storage/": ["test/unit/storage/", ...simulator, ...e2e("cli/data/backup", "cli/transcripts")],
   "src/consensus/": ["test/unit/consensus/", "test/unit/replication/", ...simulator],
   "src/replication/": ["test/unit/replication/", ...simulator, "test/unit/serving/"],
   "src/server/": ["test/unit/server/", "test/unit/workers/", ...simulator, "test/unit/serving/"],
@@ -141,7 +141,11 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
     ),
   ],
   "cli/ensemble/": [...unit("cli/ensemble"), ...e2e("server/server_flags"), ...ofEnsemble],
-  "cli/coordinate/": [...unit("cli/coordinate"), ...e2e("cli/client_flags"), ...ofCoordinate],
+  "cli/coordinate/": [
+    ...unit("cli/coordinate"),
+    ...e2e("cli/client_flags", "cli/transcripts"),
+    ...ofCoordinate,
+  ],
   "cli/lib/subtrees/": [
     ...unit("cli/lib/subtrees", "cli/shell"),
     ...e2e("cli/transcripts", "cli/shell/copy_kinds"),

@@ -8,7 +8,6 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
-  readFileSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -142,38 +141,11 @@ test("a restore that is killed leaves the old data", async () => {
   expect(await numbersIn(directory)).not.toContain(1000000);
 });
 
-test("what cannot be saved or restored is refused, and nothing changes", async () => {
-  const small = join(files, "small");
-  const empty = makeTempPath();
-  await (await startServer({ cfg: null, dataDir: empty })).stop();
-  expect((await zoon("backup", "save", empty, small)).code).toBe(0);
-  const cut = join(files, "cut");
-  writeFileSync(cut, readFileSync(small).subarray(0, 200));
-  const wrong = join(files, "wrong");
-  copyFileSync(join(dataDir, "version-2", "log.1"), wrong);
-  const never = makeTempPath();
-  const refusals = await Promise.all([
-    zoon("backup", "save", empty, small),
-    zoon("backup", "save", never, join(files, "new")),
-    zoon("backup", "save", empty, join(never, "new")),
-    zoon("backup", "restore", cut, never),
-    zoon("backup", "restore", wrong, never),
-    zoon("backup", "restore", small, dataDir),
-    zoon("backup", "restore", "--move-old", small, dataDir),
-  ]);
-  expect(refusals.map(({ err }) => err.replace(/^zoon: \S*/, "…").split(/[:;,.] /)[0])).toEqual([
-    "… exists",
-    `… is no data in ${never}/version-2`,
-    `… directory ${never} does not exist`,
-    "… is truncated",
-    "… is not a backup",
-    "… already has data",
-    // Only Linux shows the open files of a process. Elsewhere the lock of the directory refuses.
-    process.platform === "linux"
-      ? `… server is using the data in ${dataDir}`
-      : expect.stringContaining("belongs to a running server"),
-  ]);
-  expect(existsSync(never)).toBe(false);
+test("a restore does not move the data of a running server", async () => {
+  // Only Linux shows the open files of a process. Elsewhere the lock of the directory refuses.
+  expect((await zoon("backup", "restore", "--move-old", backup, dataDir)).err).toContain(
+    process.platform === "linux" ? `server is using the data in ${dataDir}` : "belongs to a running server",
+  );
 });
 
 test.skipIf(process.getuid?.() !== 0)(

@@ -11,7 +11,7 @@ import {
   logHeaderBytes,
 } from "../../../../src/storage/log/txn_log_format.ts";
 import { caughtUp } from "../../../interop/ensemble_checks.ts";
-import { superCfg, superCredentials } from "../../../interop/tree_dump.ts";
+import { superCredentials } from "../../../interop/tree_dump.ts";
 import { alike, createEnsemble, startLedBy } from "../../../kit/processes/ensemble.ts";
 import { startProxy } from "../../../kit/network/proxy.ts";
 import { startServer } from "../../../kit/processes/server.ts";
@@ -158,45 +158,6 @@ test("a standalone server that differs keeps its warning after a write, which it
   const save = (...flags: string[]) => runZoon(["backup", "save", ...flags, server.dataDir, makeTempPath()]);
   expect((await save()).err).toBe("");
   expect((await save("--at", zxid)).err).toMatch(warning);
-});
-
-test("diff --stats finds a running server equal to its files, until only stats change", async () => {
-  const server = await startServer({ cfg: { extendedTypesEnabled: "true", ...superCfg } });
-  await using zk = await connect(server.address);
-  await zk.create("/ephemeral", "", { mode: "ephemeral" });
-  await zk.create("/container", "", { mode: "container" });
-  await zk.create("/ttl", "", { ttlMs: 3_600_000 });
-  await zk.create("/counter");
-  const drawNumber = async (path: string) =>
-    await zk.delete((await zk.create(`${path}/n-`, "", { sequential: true })).path);
-  await drawNumber("/counter");
-  const backup = makeTempPath();
-  await runZoon(["backup", "save", server.dataDir, backup], { mustSucceed: true });
-  const diff = (...flags: string[]) => runZoon(["diff", ...flags, backup, server.address]);
-  expect(await diff("--stats")).toEqual({ code: 0, out: "", err: "" });
-
-  await drawNumber("/counter");
-  await drawNumber("/zookeeper");
-  expect(await diff()).toEqual({ code: 0, out: "", err: "" });
-  expect(await diff("--stats")).toMatchObject({
-    code: 1,
-    out: expect.stringMatching(
-      /^changed +\/counter +pzxid 0x\w+ -> 0x\w+, cversion 1 -> 2\nchanged +\/zookeeper +pzxid .*\n$/,
-    ),
-  });
-  expect(JSON.parse((await diff("--stats", "--json")).out.split("\n")[0])).toMatchObject({
-    path: "/counter",
-    fields: ["pzxid", "cversion"],
-    before: { stat: { cversion: 1, ephemeralOwner: "0x0" } },
-    after: { stat: { cversion: 2 } },
-  });
-
-  const exported = makeTempPath("counter.json");
-  await runZoon(["shell", "-s", server.address, "export", "/counter", exported], { mustSucceed: true });
-  expect(await runZoon(["diff", "--stats", server.address, exported])).toMatchObject({
-    code: 2,
-    err: expect.stringContaining("is an export, which has no stats"),
-  });
 });
 
 test("a mirror that loses its connection at any request of its start tries again", async () => {

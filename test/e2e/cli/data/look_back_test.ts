@@ -12,25 +12,6 @@ const list = (dataDir: string, kind: string) =>
   readdirSync(join(dataDir, "version-2")).filter((name) => name.startsWith(`${kind}.`))
     .sort((one, other) => parseInt(one.split(".")[1], 16) - parseInt(other.split(".")[1], 16));
 
-test("at and history read the data of ZOON_SERVER, and not a forgotten ./zoon-data", async () => {
-  const cwd = makeTempDir();
-  {
-    await using forgotten = await startServer({ cfg: null, dataDir: join(cwd, "zoon-data") });
-    await shell(forgotten.address, "create /db forgotten");
-  }
-  await using server = await startServer();
-  await shell(server.address, "create /db current");
-  const env = { ZOON_SERVER: server.address, ZOOCFG: join(server.dataDir, "zoo.cfg") };
-  const read = async (words: string, more = {}) =>
-    (await runZoon(words, { cwd, env: { ...env, ...more } })).out;
-  expect(await read("at now get /db")).toBe("current\n");
-  expect(await read("history /db")).toContain("current");
-  expect(await read("at now get /db --data-dir zoon-data")).toBe("forgotten\n");
-  expect(await read("at now get /db", { ZOON_SERVER: undefined })).toBe("forgotten\n");
-  await server.stop();
-  expect(await read("at now get /db")).toBe("forgotten\n");
-});
-
 test("a time after the end of the logs is refused only if the newest log is missing", async () => {
   const dataDir = makeTempDir();
   for (const script of ["create /db 1", "set /db 2"]) {

@@ -1,4 +1,4 @@
-/** Tools for the files of a server, by the compiled executable and beside a running server. */
+/** A server starts with the files that a repair has left, also if the repair was killed. */
 import { afterAll, expect, test } from "bun:test";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -38,27 +38,13 @@ test("txn-log repairs a damaged log, and the server loads the copy in its place"
   // The data of the first create.
   bytes[bytes.indexOf("one")] = 0x4f;
   writeFileSync(damaged, bytes);
-  expect(zoon("txn-log", damaged).out).toContain("CRC ERROR - ");
-  const { code, out } = zoon("txn-log", "--recover", "--yes", damaged);
-  expect([code, out]).toEqual([0, expect.stringContaining("written with 1 fixed CRC error(s)")]);
-  expect(zoon("txn-log", "-r", "-y", damaged).code).toBe(1);
+  expect(zoon("txn-log", "--recover", "--yes", damaged).code).toBe(0);
   rmSync(damaged);
   const repaired = await startServer({ cfg: null, dataDir: damagedDir });
   const reader = await WireSession.open(repaired);
   expect((await reader.getData("/app")).body.text).toBe("three");
   await reader.close();
   await repaired.stop();
-});
-
-test("txn-log prints the txns before the damage that ends it", () => {
-  const damaged = makeTempPath("log.1");
-  const bytes = readFileSync(log);
-  const place = bytes.indexOf("/apple");
-  writeFileSync(damaged, bytes.fill(0, place - 48, place + 10));
-  const { code, out, err } = zoon("txn-log", damaged);
-  expect([code, err]).toEqual([1, expect.stringContaining("cannot be trusted")]);
-  expect(zoon("txn-log", log).out).toStartWith(out);
-  expect(out.match(/(?<= zxid )0x\w+/g)).toEqual(["0x1", "0x2", "0x3", "0x4"]);
 });
 
 test("a server with zeros in its log does not start until a repair keeps all that can be read", async () => {
@@ -80,23 +66,13 @@ test("a server with zeros in its log does not start until a repair keeps all tha
     expect.stringContaining("After it there are 3 intact txns, up to 0x6"),
   ]);
   expect(refused.err).toContain(`zoon backup repair ${damagedDir}`);
-  const copy = zoon("txn-log", "--recover", "--yes", damaged);
-  expect([copy.code, copy.err]).toEqual([0, expect.stringContaining("Left out: ")]);
-  expect(zoon("txn-log", `${damaged}.fixed`).out).toMatch(/create '?\/c/);
 
   expect(zoon("backup", "repair", damagedDir).code).toBe(0);
-  expect(zoon("backup", "save", damagedDir, makeTempPath()).out).toStartWith("Saved ");
   const repaired = await startServer({ cfg: null, dataDir: damagedDir });
   const reader = await WireSession.open(repaired);
   expect((await reader.getChildren("/")).body.children?.sort()).toEqual(["a", "c", "d", "zookeeper"]);
   await reader.close();
   await repaired.stop();
-  expect(zoon("backup", "repair", damagedDir).out).toContain("is intact: nothing was changed");
-  // This is how the directory looks if the server has run with a dataLogDir.
-  for (const name of readdirSync(join(damagedDir, "version-2")).filter((name) => name.includes("log."))) {
-    rmSync(join(damagedDir, "version-2", name));
-  }
-  expect(zoon("backup", "save", damagedDir, makeTempPath()).err).toContain("has snapshots and no txn log");
 });
 
 test("a repair that is killed leaves no half log that a server would load", async () => {
@@ -112,27 +88,4 @@ test("a repair that is killed leaves no half log that a server would load", asyn
   expect(readdirSync(directory).filter((name) => !name.startsWith("."))).toEqual(["log.1"]);
   expect(zoon("txn-log", "--recover", "--yes", damaged).code).toBe(0);
   expect(readdirSync(directory).sort()).toEqual(["log.1", "log.1.fixed"]);
-});
-
-test("snapshot shows znodes, their data and the sizes of subtrees", async () => {
-  const ownDir = makeTempPath();
-  const own = await startServer({ cfg: null, dataDir: ownDir, flags: ["--snap-count", "2"] });
-  const writer = await WireSession.open(own);
-  for (const path of ["/a", "/a/b", "/a/b/c"]) await writer.create(path, { data: "12345" });
-  const files = join(ownDir, "version-2");
-  const newest = () => readdirSync(files).find((name) => /^snapshot\.[4-9]/.test(name));
-  for (let i = 0; await until("a snapshot or nothing", () => newest() ?? "none") === "none"; i++) {
-    await writer.setData("/a", `${i}`.padStart(5));
-  }
-  await writer.close();
-  await own.stop();
-  const file = join(files, newest()!);
-  expect(zoon("snapshot", file).out).toMatch(/\/a\/b\n {2}cZxid = 0x0{13}3\n[^/]* {2}dataLength = 5\n/);
-  expect(zoon("snapshot", "--data", file).out).toContain("  data = MTIzNDU=\n");
-  expect(zoon("snapshot", "--sizes", file, "/a", "0").out).toBe(
-    " /a\n   children: 2\n   data: 15\n-- /a/b\n--   children: 1\n--   data: 10\n\n",
-  );
-  expect(JSON.parse(zoon("snapshot", "--json", file).out)[2].progname).toBe("SnapshotFormatter.java");
-  expect(zoon("snapshot", join(files, "none")).code).toBe(2);
-  expect(zoon("snapshot", join(files, "log.1")).code).toBe(1);
 });

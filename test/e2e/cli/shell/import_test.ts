@@ -91,16 +91,6 @@ describe("an import writes nothing", () => {
     expect(await runRaced(script, () => run(script))).toEqual(silent);
     expect((await zk.exists("/twice/a"))!.version).toBe(1);
   });
-
-  test("if one request is too large, though its data is not", async () => {
-    writeFiles("limit", { a: "x".repeat(600_000), "z-with-a-long-name": "x".repeat(1_048_500) });
-    const { code, err } = await run("import /limit DIR/limit");
-    expect([code, err, await zk.exists("/limit")]).toEqual([
-      1,
-      expect.stringContaining("jute.maxbuffer"),
-      null,
-    ]);
-  });
 });
 
 describe("an ACL that differs from the JSON", () => {

@@ -68,20 +68,10 @@ describe("output that nobody takes", () => {
   });
 });
 
-test("exists, expect and wait end with 1 for no, and with 3 if they could not ask", async () => {
-  await fixture.zk.create("/closed", "x", { acl: [{ scheme: "world", id: "anyone", perms: 2 }] });
-  const dead = `127.0.0.1:${await freePort()}`;
-  const codes = await Promise.all(
-    [["exists"], ["expect", "x"], ["wait", "--timeout", "10ms"]].map(([name, ...rest]) =>
-      Promise.all([
-        runInTime([name, "/nope", ...rest]),
-        runInTime([name, "/closed", ...rest]),
-        runShell(["-s", dead, name, "/nope", ...rest]),
-      ].map(async (result) => (await result).code))
-    ),
-  );
-  expect(codes).toEqual([[1, 3, 3], [1, 3, 3], [1, 3, 3]]);
-  expect((await runShell(["-s", dead, "--timeout", "300ms", "--wait-for-connection", "quit"])).code).toBe(1);
+test("wait ends with 1 for no, and with 3 if nothing listens", async () => {
+  const words = ["wait", "/nope", "--timeout", "10ms"];
+  expect((await runInTime(words)).code).toBe(1);
+  expect((await runShell(["-s", `127.0.0.1:${await freePort()}`, ...words])).code).toBe(3);
 });
 
 test("a server that is silent does not keep a command from the others", async () => {
@@ -229,10 +219,6 @@ describe("wait", () => {
     await other.close();
     await second.stop();
   });
-});
-
-test("zoon watch --timeout ends with 124 if nothing changed", async () => {
-  expect(await sh("zoon watch /quiet --once --timeout 1s")).toMatchObject({ code: 124, out: "" });
 });
 
 test("the library creates parents and deletes subtrees, also while others do the same", async () => {

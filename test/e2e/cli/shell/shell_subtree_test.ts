@@ -1,17 +1,11 @@
 /** What the shell's commands send and do, as another client sees it meanwhile. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { fourLetterWord } from "../../../../src/local_ensemble/four_letter_word.ts";
 import { connect, type ZooKeeper } from "../../../../mod.ts";
-import type { RunOptions } from "../../../kit/processes/process.ts";
-import { makeTempDir } from "../../../kit/processes/temporary.ts";
-import { until } from "../../../kit/wait.ts";
 import { runShell, type TestServer, testServer } from "../../shell_harness.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
-const directory = makeTempDir();
 
 beforeAll(async () => {
   server = await testServer();
@@ -23,8 +17,7 @@ afterAll(async () => {
   await server?.stop();
 });
 
-const run = (words: readonly string[], options?: RunOptions) =>
-  runShell(["-s", server.address, ...words], options);
+const run = (words: readonly string[]) => runShell(["-s", server.address, ...words]);
 
 /** A small subtree with text, binary data, no data and an ACL. */
 async function plant(root: string): Promise<void> {
@@ -68,26 +61,5 @@ describe("ls -R", () => {
     const before = await received();
     expect((await run(["ls", "-R", "/leaves"])).out.split("\n")).toHaveLength(502);
     expect(await received() - before).toBeLessThan(20);
-  });
-});
-
-describe("edit", () => {
-  test("does not write over somebody else's change", async () => {
-    await zk.create("/text", "one two");
-    const script = join(directory, "slow-editor");
-    writeFileSync(
-      script,
-      `echo mine > "$1"; touch ${directory}/started; while [ ! -e ${directory}/go ]; do sleep 0.05; done`,
-    );
-    const edited = run(["edit", "/text"], { env: { VISUAL: `sh ${script}` } });
-    await until("the editor to start", async () => (await Bun.file(`${directory}/started`).exists()));
-    await zk.setData("/text", "theirs");
-    writeFileSync(join(directory, "go"), "");
-    const { err, code } = await edited;
-    expect(code).toBe(1);
-    const [, kept] = /^Somebody else changed \/text meanwhile. Your text is in (.+)\n$/.exec(err) ?? [];
-    expect(readFileSync(kept, "utf8")).toBe("mine\n");
-    rmSync(join(kept, ".."), { recursive: true });
-    expect((await zk.getData("/text")).text).toBe("theirs");
   });
 });

@@ -67,14 +67,6 @@ async function requestOf(line: string): Promise<ReconfigRequest> {
   return seen.requests[0];
 }
 
-/** @returns What a line that sends nothing is told. */
-async function misuseOf(line: string): Promise<string> {
-  const { seen, run } = shellOn();
-  expect([line, await run(line)]).toEqual([line, 2]);
-  expect(seen.requests).toEqual([]);
-  return seen.err;
-}
-
 describe("config", () => {
   test("prints the members and the version", async () => {
     const { seen, run } = shellOn();
@@ -133,7 +125,6 @@ describe("reconfig", () => {
 
   test("-v says from which version, in hexadecimal", async () => {
     expect((await requestOf("reconfig -remove 2 -v 100000001")).fromConfig).toBe(0x100000001);
-    expect(await misuseOf("reconfig -remove 2 -v zz")).toContain("-v must be followed by a long");
   });
 
   test("prints what was committed, and with -s its Stat", async () => {
@@ -142,25 +133,6 @@ describe("reconfig", () => {
     expect(seen.out).toBe(`Committed new configuration:\n${config}\n`);
     await run("reconfig -s -remove 2");
     expect(seen.out).toContain(`${config}\ncZxid = 0x0\n`);
-  });
-
-  test("refuses to mix incremental and full changes", async () => {
-    expect(await misuseOf("reconfig")).toContain("reconfig [-s] [-v version] [[-file path]");
-    expect(await misuseOf("reconfig -remove 2 -members server.1=a:1:2;5")).toContain(
-      "Can't use -file or -members together with -add or -remove",
-    );
-    expect(await misuseOf("reconfig -file f -members server.1=a:1:2;5")).toContain(
-      "Can't use -file and -members together",
-    );
-  });
-
-  test("refuses a missing file, and one without a valid ensemble", async () => {
-    const path = join(directory, "broken");
-    expect(await misuseOf(`reconfig -file ${path}`)).toContain(`Error processing ${path}: `);
-    writeFileSync(path, "server.1=a:1:1\n");
-    expect(await misuseOf(`reconfig -file ${path}`)).toBe(
-      `Error processing ${path}: server.1=a:1:1 must have different quorum and election ports\n`,
-    );
   });
 
   test("finds the reason for a refusal of the server", async () => {

@@ -4,59 +4,10 @@ import { AuthFailedError, ConnectionLossError, ErrorCode, ZkError } from "../../
 import { formatZkError } from "../../../../cli/lib/kit/error_text.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { redactLine } from "../../../../cli/shell/redact_line.ts";
-import type { ShellHost } from "../../../../cli/shell/shell_state.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn as shellOnClient } from "./shell_on.ts";
 
-const shellOn = (tree: FakeTree, host?: Partial<ShellHost>) => shellOnClient(fakeZooKeeper(tree), host);
-
-describe("a shell", () => {
-  test("returns 2 for wrong usage, and sends nothing", async () => {
-    const tree = new FakeTree();
-    const { run, seen } = shellOn(tree);
-    for (
-      const line of [
-        "craete /a",
-        "create",
-        "get --sat /a",
-        "get a",
-        "get /a/",
-        'get "/a',
-        "delete -v x /a",
-        "create -c -e /a",
-        "create -t 0 /a",
-        "create -t 5 -e /a",
-        "set -b /a ?",
-        "addWatch -m never /a",
-        "removewatches -c -d /a",
-        "setquota /a",
-        "setquota -n 0 /a",
-        "setquota -n x /a",
-        "deleteall -b x /a",
-        "redo 99",
-        "redo x",
-        "reconfig",
-        "reconfig -add a -members b",
-        "help nope",
-      ]
-    ) expect([line, await run(line)]).toEqual([line, 2]);
-    expect(tree.requests).toEqual([]);
-    expect(seen.out).toBe("");
-    expect(seen.err).toContain("did you mean create?");
-    expect(seen.err).toContain("did you mean --stat?");
-    expect(seen.err).toContain("ttl must be positive and cannot be larger than: 1099511627775");
-  });
-
-  test("needs no server for help, version, history and printwatches, even when closed", async () => {
-    const { run, seen } = shellOn(new FakeTree());
-    expect(await run("close")).toBe(0);
-    for (const line of ["help", "help get", "version", "history", "printwatches", "get -h"]) {
-      expect([line, await run(line)]).toEqual([line, 0]);
-    }
-    expect(await run("ls /")).toBe(1);
-    expect(seen.err).toBe("Not connected\n");
-  });
-});
+const shellOn = (tree: FakeTree) => shellOnClient(fakeZooKeeper(tree));
 
 describe("history", () => {
   test("drops the oldest lines at its limit, and the others keep their numbers", async () => {
@@ -81,32 +32,10 @@ describe("history", () => {
   });
 });
 
-describe("watch events", () => {
-  const event = { type: "NodeDeleted", path: "/a", state: "connected", zxid: 5 } as const;
-
-  test("are printed unless they are turned off", async () => {
-    const { run, shell, seen } = shellOn(new FakeTree());
-    shell.watcher("/a")(event);
-    await run("printwatches off");
-    shell.watcher("/a")(event);
-    expect(seen.out).toBe(
-      "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:NodeDeleted path:/a zxid: 5\n",
-    );
-  });
-
-  test("leave out what concerns the connection only", () => {
-    const { shell, seen } = shellOn(new FakeTree());
-    shell.watcher("/a")({ ...event, type: "None" });
-    expect(seen.out).toBe("");
-  });
-
-  test("are JSON when all else is", () => {
-    const { shell, seen } = shellOn(new FakeTree(), { json: true });
-    shell.watcher("/a")(event);
-    expect(JSON.parse(seen.out)).toEqual({
-      event: { type: "NodeDeleted", state: "SyncConnected", path: "/a", zxid: "0x5" },
-    });
-  });
+test("a watch event that concerns only the connection is not printed", () => {
+  const { shell, seen } = shellOn(new FakeTree());
+  shell.watcher("/a")({ type: "None", path: "/a", state: "connected", zxid: 5 });
+  expect(seen.out).toBe("");
 });
 
 describe("deleteall", () => {
