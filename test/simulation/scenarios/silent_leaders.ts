@@ -40,23 +40,28 @@ const busyLeaders: Scenario = {
 const largeSessionEnds: Scenario = {
   name: "large-session-ends",
   summary:
-    "A session with many ephemerals ends, which keeps each server busy for two seconds; nobody is given up",
+    "A session with many ephemerals ends, which keeps each server, or only the leader, busy for two seconds; nobody is given up",
   run(trace) {
     const stage = new Stage({ trace, ...usualTimes }).start().pass(200);
-    const owner = stage.client(stage.others[0]);
-    const creates = Array.from(
-      { length: 2500 },
-      (_, index) =>
-        owner.send({ kind: "create", path: `/${index}`, data: "", ephemeral: true, sequential: false }),
-    );
-    expectDone(stage, creates);
+    let busy = [stage.leader, ...stage.others];
     stage.ensemble.listeners.push({
       onTrace(server, event) {
-        if (event.kind === "apply" && event.entry.length > 10_000) server.process!.work(2000);
+        const isLarge = event.kind === "apply" && event.entry.length > 10_000;
+        if (isLarge && busy.includes(server)) server.process!.work(2000);
       },
     });
-    owner.session.close();
-    stage.pass(5000).expect(stage.settle().leader.currentEpoch === 1, "there was an election");
+    // Followers commit by themselves, so they may be busy at the same time, and not notice the silence.
+    for (busy of [busy, [stage.leader]]) {
+      const owner = stage.client(stage.others[0]);
+      const creates = Array.from(
+        { length: 2500 },
+        (_, index) =>
+          owner.send({ kind: "create", path: `/${index}`, data: "", ephemeral: true, sequential: false }),
+      );
+      expectDone(stage, creates);
+      owner.session.close();
+      stage.pass(5000).expect(stage.settle().leader.currentEpoch === 1, "there was an election");
+    }
   },
 };
 
