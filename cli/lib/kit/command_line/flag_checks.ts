@@ -25,8 +25,7 @@ export function warnOfRepeats(command: CommandUnknownOpts): void {
       given.set(key, text);
       if (earlier === text) return;
       writeErr(
-        `zoon: warning: ${option.long}${key} is given more than once, and only the last value counts
-`,
+        `zoon: warning: ${option.long}${key} is given more than once, and only the last value counts\n`,
       );
     });
   }
