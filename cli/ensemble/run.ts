@@ -34,6 +34,7 @@ import { buildTlsSettings, ensureCertificates, readCertificateSettings } from ".
 import { Launcher } from "./launcher.ts";
 import { computeConsolePort, hasDefaultPorts, type Layout } from "../lib/local_ensemble/layout.ts";
 import { readLayout } from "../lib/local_ensemble/read_layout.ts";
+import { newServerZooCfg } from "../lib/local_ensemble/server_zoo_cfg.ts";
 import { stopOrphanedServers } from "./leftovers.ts";
 import { checkSettings, findIgnoredSettings, parseSettings } from "./settings.ts";
 import { makeDirectory } from "../lib/kit/files/make_directory.ts";
@@ -96,7 +97,8 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     display,
     command: getOwnCommand(),
     serverFlags: flags.peerDelayMs ? [`--peer-delay-ms=${flags.peerDelayMs}`] : [],
-    writeMissingFiles: (server) => writeMissingFiles(dataDir, layout, server, settings),
+    writeMissingFiles: (server) =>
+      writeMissingFiles(dataDir, server, (data) => newServerZooCfg(layout, server, data, settings)),
   });
   const interrupts = new StopRequests();
   onStopRequest(flags.exitWithParent === true, (reason) => {

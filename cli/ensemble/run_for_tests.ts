@@ -63,9 +63,7 @@ export async function runForTests(voters: number): Promise<void> {
     writeMissingFiles: (server) =>
       writeMissingFiles(
         dataDir,
-        layout,
         server,
-        [],
         (data) =>
           formatSettings(new Map([["dataDir", data], ...settings!, ...listAddresses(server, ids, network)])),
       ),

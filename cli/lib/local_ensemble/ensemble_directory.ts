@@ -75,7 +75,7 @@ export function writeEnsemble(
   for (const server of layout.servers) {
     const { home, config } = serverPaths(directory, server.id);
     const planned = previewServerZooCfg(directory, layout, server, settings, before);
-    writeMissingFiles(directory, layout, server, settings);
+    writeMissingFiles(directory, server, () => planned);
     for (const path of listDynamicFiles(home)) {
       const text = readConfigText(path);
       const moved = withPorts(text, before, layout);
@@ -88,10 +88,8 @@ export function writeEnsemble(
 /** Gives a server its data directory, myid and zoo.cfg if it lacks them, as when it is new or was wiped. */
 export function writeMissingFiles(
   directory: string,
-  layout: Layout,
   server: PlannedServer,
-  settings: readonly Setting[],
-  formatZooCfg = (data: string) => newServerZooCfg(layout, server, data, settings),
+  formatZooCfg: (dataDir: string) => string,
 ): void {
   const { config, data } = serverPaths(directory, server.id);
   mkdirSync(data, { recursive: true });

@@ -13,6 +13,7 @@ import { readPid } from "../../../../cli/lib/connect/which_server/running_ensemb
 import { Launcher } from "../../../../cli/ensemble/launcher.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
 import { type Layout, planLayout } from "../../../../cli/lib/local_ensemble/layout.ts";
+import { newServerZooCfg } from "../../../../cli/lib/local_ensemble/server_zoo_cfg.ts";
 import type { LocalServerState } from "../../../../src/local_ensemble/server_state.ts";
 import { readProcessStat } from "../../../../src/io/process/system_file.ts";
 import { reserveBasePort } from "../../../../cli/ensemble/ports.ts";
@@ -53,7 +54,8 @@ class TestEnsemble {
       layout,
       dataDir: directory,
       command: [process.execPath, stub],
-      writeMissingFiles: (server) => writeMissingFiles(directory, layout, server, []),
+      writeMissingFiles: (server) =>
+        writeMissingFiles(directory, server, (data) => newServerZooCfg(layout, server, data, [])),
       display: {
         reportEvent: (event) => {
           this.events.push(event);
