@@ -227,6 +227,28 @@ describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
     expect(output).toEndWith("dataDir=/var/lib/zookeeper\n2\n");
   });
 
+  const addAlternative = `mkdir /var/lib/zookeeper/version-2 "/srv/zk conf"
+    echo dataDir=/var/lib/zookeeper > "/srv/zk conf/zoo.cfg"
+    update-alternatives --install /etc/zookeeper/conf zookeeper-conf "/srv/zk conf" 50; ${writeId}`;
+  test.each([
+    ["its removal", remove],
+    ["its removal, and its next installation", `${remove}; ${unpack}`],
+    [
+      "our removal, its removal, and our next installation",
+      `dpkg --remove zoon 2>&1; ${remove}; ${installed}`,
+    ],
+  ])("the operator's own alternative stays in use through %s", async (_, script) => {
+    const output = await run(`${addAlternative}; ${installed}; ${script}
+    readlink -f /etc/zookeeper/conf; cat /var/lib/zookeeper/myid`);
+    expect(output).toEndWith("\n/srv/zk conf\n2\n");
+  });
+
+  test("an alternative that the operator has removed does not come back", async () => {
+    const output = await run(`${addAlternative}; ${installed}
+    update-alternatives --remove zookeeper-conf "/srv/zk conf"; ${unpack}; ${remove}; ${show}`);
+    expect(output).toEndWith("dataDir=/tmp/zookeeper\n");
+  });
+
   test.each([
     ["zoo.cfg was edited", "sed -i '1i tickTime=1' /etc/zookeeper/conf/zoo.cfg", "/tmp/zookeeper"],
     ["/tmp has data", "mkdir /tmp/zookeeper", "/tmp/zookeeper"],
