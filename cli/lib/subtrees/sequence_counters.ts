@@ -159,7 +159,7 @@ export async function advanceCounters(
 }
 
 function describeLoss({ path, from, to }: Counter, reason: string): string {
-  return `The sequence counter of ${showText(path)} is ${from}, not ${to} as in the original: ${reason}. ` +
+  return `The sequence counter of ${showText(path)} is ${from}, but the source calls for ${to}: ${reason}. ` +
     "create -s under this znode reuses old numbers, and fails if the name already exists";
 }
 

@@ -88,7 +88,10 @@ test("a counter that cannot be advanced is named", async () => {
       }
     },
   });
-  expect([code, err]).toEqual([0, expect.stringContaining("The sequence counter of /new is 1, not 2")]);
+  expect([code, err]).toEqual([
+    0,
+    expect.stringContaining("The sequence counter of /new is 1, but the source calls for 2"),
+  ]);
 });
 
 test("an export has a counter only if a child got its number from it", async () => {
