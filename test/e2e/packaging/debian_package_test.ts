@@ -227,7 +227,7 @@ describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
     expect(output).toEndWith("dataDir=/var/lib/zookeeper\n2\n");
   });
 
-  const addAlternative = `mkdir /var/lib/zookeeper/version-2 "/srv/zk conf"
+  const addAlternative = `mkdir -p /var/lib/zookeeper/version-2 "/srv/zk conf"
     echo dataDir=/var/lib/zookeeper > "/srv/zk conf/zoo.cfg"
     update-alternatives --install /etc/zookeeper/conf zookeeper-conf "/srv/zk conf" 50; ${writeId}`;
   test.each([
@@ -243,10 +243,19 @@ describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
     expect(output).toEndWith("\n/srv/zk conf\n2\n");
   });
 
-  test("an alternative that the operator has removed does not come back", async () => {
-    const output = await run(`${addAlternative}; ${installed}
-    update-alternatives --remove zookeeper-conf "/srv/zk conf"; ${unpack}; ${remove}; ${show}`);
-    expect(output).toEndWith("dataDir=/tmp/zookeeper\n");
+  const dropAlternative = 'update-alternatives --remove zookeeper-conf "/srv/zk conf"';
+  test.each([
+    [
+      "we had a configuration before it",
+      `${installed}; ${addAlternative}; ${installed}; ${dropAlternative}; ${remove}`,
+    ],
+    [
+      "that package was removed before it",
+      `${remove}; ${addAlternative}; ${installed}; ${dropAlternative}; ${installed}`,
+    ],
+  ])("an alternative that the operator has dropped does not come back if %s", async (_, script) => {
+    const output = await run(`${script}; readlink -f /etc/zookeeper/conf`);
+    expect(output).toEndWith("\n/etc/zookeeper/conf_zoon\n");
   });
 
   test.each([
