@@ -205,6 +205,13 @@ export const storage: readonly Mutation[] = [
     noticedBy: ["test/unit/replication/leader_role_test.ts"],
   },
   {
+    bug: "a snapshot goes on during a DIFF, and takes uncommitted txns",
+    file: "src/replication/learner/follower_sync.ts",
+    from: "if (this.#state.unapplied.length > 0) snapshots.stop();",
+    to: "if (this.#state.unapplied.length < 0) snapshots.stop();",
+    noticedBy: ["test/unit/replication/follower_sync_test.ts"],
+  },
+  {
     bug: "the snapshot of a start hides a fingerprint that no file has",
     file: "src/storage/database.ts",
     from: "this.#history.onReplayedEpoch(...first)",

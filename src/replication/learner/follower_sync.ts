@@ -259,8 +259,10 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   #applyLogged(): void {
-    const { database: { log, committedLog }, isLogged } = this.#options;
+    const { database: { log, committedLog, snapshots }, isLogged } = this.#options;
     if (this.#state.name === "logging") {
+      // A snapshot in progress would contain txns that may be truncated later, under an older zxid.
+      if (this.#state.unapplied.length > 0) snapshots.stop();
       for (const entry of this.#state.unapplied) {
         if (isLogged && entry.zxid > log.lastZxid) break;
         this.#apply(entry);

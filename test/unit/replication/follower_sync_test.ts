@@ -123,6 +123,15 @@ test.each<[string, Event[]]>([
   expect(() => events.forEach((event) => event(follower))).toThrow("broken rule");
 });
 
+test("a DIFF that the next leader truncates leaves whole data, even if a snapshot was being written", () => {
+  const follower = new Follower();
+  const { database } = follower.server.core;
+  database.snapshots.take();
+  for (const event of [diff, withoutDisk, newLeader, disk, trunc("1.6"), disk]) event(follower);
+  expect(database.damage).toBeNull();
+  expect(follower.finish()).toBe("1.6");
+});
+
 slowTest("the tree has only what the disk has, whichever call of a TRUNC fails", () => {
   const ends = new Set<string>();
   for (let good = 0, hasFailed = true; hasFailed; good++) {
