@@ -207,8 +207,8 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a snapshot goes on during a DIFF, and takes uncommitted txns",
     file: "src/replication/learner/follower_sync.ts",
-    from: "if (this.#state.unapplied.length > 0) snapshots.stop();",
-    to: "if (this.#state.unapplied.length < 0) snapshots.stop();",
+    from: "if (this.#state.unapplied.length > 0) snapshots.postpone();",
+    to: "if (this.#state.unapplied.length < 0) snapshots.postpone();",
     noticedBy: ["test/unit/replication/follower_sync_test.ts"],
   },
   {

@@ -262,7 +262,7 @@ export class FollowerSync implements LearnerSyncEffects {
     const { database: { log, committedLog, snapshots }, isLogged } = this.#options;
     if (this.#state.name === "logging") {
       // A snapshot in progress would contain txns that may be truncated later, under an older zxid.
-      if (this.#state.unapplied.length > 0) snapshots.stop();
+      if (this.#state.unapplied.length > 0) snapshots.postpone();
       for (const entry of this.#state.unapplied) {
         if (isLogged && entry.zxid > log.lastZxid) break;
         this.#apply(entry);

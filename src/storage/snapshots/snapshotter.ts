@@ -81,7 +81,7 @@ export class Snapshotter {
     return this.isWriting && this.#dueMs === 0;
   }
 
-  /** True if the snapshot of the start is still to be written, or the pause after a failed one has ended. */
+  /** True for the start's snapshot and a postponed one, and once the pause after a failure is over. */
   get isDue(): boolean {
     return this.#dueMs <= this.#options.clock.monotonicMs();
   }
@@ -210,6 +210,16 @@ export class Snapshotter {
   stop(): void {
     this.#isPurgeWanted = false;
     this.#export?.stop();
+    this.#abort();
+  }
+
+  /** Aborts the snapshot that is being written, if any, and makes it {@link isDue}. */
+  postpone(): void {
+    if (this.isWriting) this.#dueMs = Math.min(this.#dueMs, this.#options.clock.monotonicMs());
+    this.#abort();
+  }
+
+  #abort(): void {
     const writing = this.#writing;
     this.#writing = null;
     writing?.writer.abort();

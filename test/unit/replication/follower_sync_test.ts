@@ -132,6 +132,15 @@ test("a DIFF that the next leader truncates leaves whole data, even if a snapsho
   expect(follower.finish()).toBe("1.6");
 });
 
+test("a DIFF only postpones that snapshot, and lets an export go on", () => {
+  const follower = new Follower();
+  const { snapshots } = follower.server.core.database;
+  snapshots.take();
+  snapshots.export();
+  for (const event of [diff, withoutDisk, newLeader, disk]) event(follower);
+  expect([snapshots.last, snapshots.isDue, snapshots.export()]).toEqual([undefined, true, null]);
+});
+
 slowTest("the tree has only what the disk has, whichever call of a TRUNC fails", () => {
   const ends = new Set<string>();
   for (let good = 0, hasFailed = true; hasFailed; good++) {
