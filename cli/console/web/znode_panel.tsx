@@ -74,7 +74,8 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
   // Without the znode there are no buttons that open a draft.
   useEffect(() => {
     if (problem === null || change !== null) return;
-    setChange(listDrafts().find((draft) => draft.path === path)?.change ?? null);
+    // An effect runs late, so a click may have opened a form meanwhile.
+    setChange((open) => open ?? listDrafts().find((draft) => draft.path === path)?.change ?? null);
   }, [problem, change]);
 
   const form = change !== null && (

@@ -883,8 +883,15 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await zk.delete("/gone/below");
     await zk.delete("/gone");
     await using browser = await Browser.open(chromium!, { width: 1000, height: 700 });
-    await browser.goTo(`${page.url}/#/gone`);
-    await browser.click("Restore it and its subtree …");
+    await browser.goTo(page.url);
+    await browser.untilText("may write");
+    // The click comes as soon as the button is there, before the page has run its effects.
+    await browser.evaluate(`new MutationObserver((_, observer) => {
+      const button = document.querySelector(".empty button");
+      if (button?.textContent !== "Restore it and its subtree …") return;
+      observer.disconnect();
+      button.click();
+    }).observe(document, { childList: true, subtree: true }); location.hash = "/gone"`);
     await browser.untilText("/gone/below");
     expect(await isThere("/gone")).toBe(false);
     await browser.click("Create 2 znodes");
