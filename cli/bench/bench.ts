@@ -100,16 +100,19 @@ export class Bench {
       this.#live.clear();
       if (!this.stopped && !writeAll(1, line)) this.#interruption.stop();
     });
-    const outcome = await runRound({ ...load, servers, root, firstNumber: this.#nextNumber, keepsLedger }, {
-      signal: this.#interruption.signal,
-      pids: this.#pids,
-      onStart,
-      onInterval: (interval) => {
-        settings.onInterval?.(interval);
-        if (ticks) seconds.add(interval);
-        this.#live.onInterval(interval);
+    const outcome = await runRound(
+      { ...load, servers, root, firstNumber: this.#nextNumber, keepsLedger },
+      {
+        signal: this.#interruption.signal,
+        pids: this.#pids,
+        onStart,
+        onInterval: (interval) => {
+          settings.onInterval?.(interval);
+          if (ticks) seconds.add(interval);
+          this.#live.onInterval(interval);
+        },
       },
-    }).catch((error: Error) => {
+    ).catch((error: Error) => {
       throw failure(`cannot benchmark ${hosts}: ${error.message}`);
     });
     seconds.end();

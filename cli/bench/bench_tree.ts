@@ -166,8 +166,10 @@ export class BenchTree {
   }
 
   #open() {
-    return openSession(this.hosts, { sessionTimeoutMs: this.#load.sessionTimeoutMs }, {
-      timeoutMs: connectTimeoutMs + findAddedWaitMs(this.#load),
-    });
+    return openSession(
+      this.hosts,
+      { sessionTimeoutMs: this.#load.sessionTimeoutMs },
+      { timeoutMs: connectTimeoutMs + findAddedWaitMs(this.#load) },
+    );
   }
 }

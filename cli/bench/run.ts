@@ -162,9 +162,10 @@ class Run {
         await bench.prepare(load);
         // Try the highest connection count now, to find out early whether the servers accept it.
         if (list === "connections" && load.connections === connectionsMax) {
-          await bench.runLoad({ ...load, warmUpMs: 0, durationMs: 1, ops: null }, {
-            label: `trying ${name}`,
-          });
+          await bench.runLoad(
+            { ...load, warmUpMs: 0, durationMs: 1, ops: null },
+            { label: `trying ${name}` },
+          );
         }
       } catch (error) {
         throw list !== undefined && error instanceof CliError ? prefixError(name, error) : error;
@@ -286,10 +287,13 @@ class Run {
       const beganMs = performance.now();
       if (beganMs + stepMs > endMs) return undefined;
       const inFlight = flags.inFlight ? load.inFlight : chooseInFlight(goal, rate, load.connections);
-      const step = await bench.runLoad({ ...load, rate, inFlight }, {
-        label: [...label, `${formatInteger(rate)}/s`].join(", "),
-        ticks: ticks && label.length === 0 ? { round: steps.length + 1 } : ticks,
-      });
+      const step = await bench.runLoad(
+        { ...load, rate, inFlight },
+        {
+          label: [...label, `${formatInteger(rate)}/s`].join(", "),
+          ticks: ticks && label.length === 0 ? { round: steps.length + 1 } : ticks,
+        },
+      );
       if (step !== undefined) steps.push(step);
       if (step === undefined || bench.stopped) return undefined;
       stepMs = performance.now() - beganMs;

@@ -30,15 +30,18 @@ export class PageStreams {
   /** @param greeting The first events sent to the page. */
   open(greeting: () => readonly string[]): ReadableStream<Uint8Array> {
     let own: ReadableStreamDefaultController<Uint8Array>;
-    return new ReadableStream({
-      start: (controller) => {
-        own = controller;
-        this.#streams.add(controller);
-        this.#onCount(this.#streams.size);
-        for (const text of greeting()) controller.enqueue(encoder.encode(text));
+    return new ReadableStream(
+      {
+        start: (controller) => {
+          own = controller;
+          this.#streams.add(controller);
+          this.#onCount(this.#streams.size);
+          for (const text of greeting()) controller.enqueue(encoder.encode(text));
+        },
+        cancel: () => this.#drop(own),
       },
-      cancel: () => this.#drop(own),
-    }, { highWaterMark: unreadMax });
+      { highWaterMark: unreadMax },
+    );
   }
 
   /** Queues an event, replacing any queued event with the same key. `data` is called at send time. */

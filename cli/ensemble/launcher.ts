@@ -67,11 +67,16 @@ export class Launcher {
     this.#options = options;
     const { layout, dataDir, command, serverFlags = [] } = options;
     const servers = layout.servers.map((plan) =>
-      new ServerProcess(plan, serverPaths(dataDir, plan.id), { command, flags: serverFlags }, {
-        onStart: () => options.writeMissingFiles(plan),
-        onReady: () => this.#monitor.checkNow(plan.id),
-        onEnd: (end) => this.#monitor.onProcessEnd(plan.id, end),
-      })
+      new ServerProcess(
+        plan,
+        serverPaths(dataDir, plan.id),
+        { command, flags: serverFlags },
+        {
+          onStart: () => options.writeMissingFiles(plan),
+          onReady: () => this.#monitor.checkNow(plan.id),
+          onEnd: (end) => this.#monitor.onProcessEnd(plan.id, end),
+        },
+      )
     );
     this.#ensemble = new LocalEnsemble(servers, { dir: dataDir });
     this.#monitor = new Monitor(

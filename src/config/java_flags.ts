@@ -131,9 +131,10 @@ class FlagReader implements JavaFlags {
     }
     for (const name of names) {
       // `JVMFLAGS="$JVMFLAGS …"` needs no warning if the variable was not set.
-      const value = script.valueOf(name)?.filter(({ text, uncertainty }) =>
-        uncertainty !== "missing" || !debianVariables.includes(text.replace(/[${}]/g, ""))
-      ) ?? [];
+      const value =
+        script.valueOf(name)?.filter(({ text, uncertainty }) =>
+          uncertainty !== "missing" || !debianVariables.includes(text.replace(/[${}]/g, ""))
+        ) ?? [];
       // The JVM reads `JAVA_TOOL_OPTIONS` and similar variables only if they are exported.
       const isSeen = !name.endsWith("_OPTIONS") || script.exported.has(name) ||
         this.#environment[name] !== undefined;

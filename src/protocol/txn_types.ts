@@ -36,10 +36,13 @@ export interface TxnType {
 const create = {
   // parentCVersion: the parent's counter of creations after the txn. Versions before 3.4 left it out
   // (CreateTxnV0): it grows by one.
-  fields: [["path", "path"], ["data", "data"], ["acl", "acl"], ["ephemeral", "bool"], [
-    "parentCVersion",
-    "newerInt",
-  ]],
+  fields: [
+    ["path", "path"],
+    ["data", "data"],
+    ["acl", "acl"],
+    ["ephemeral", "bool"],
+    ["parentCVersion", "newerInt"],
+  ],
   change: "create",
   isPart: true,
 } as const;
@@ -80,10 +83,13 @@ const txnTypes = {
     isPart: true,
   },
   [OpCode.createTTL]: {
-    fields: [["path", "path"], ["data", "data"], ["acl", "acl"], ["parentCVersion", "int"], [
-      "ttlMs",
-      "long",
-    ]],
+    fields: [
+      ["path", "path"],
+      ["data", "data"],
+      ["acl", "acl"],
+      ["parentCVersion", "int"],
+      ["ttlMs", "long"],
+    ],
     change: "create",
     isPart: true,
   },

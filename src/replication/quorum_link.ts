@@ -288,13 +288,16 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   sendPackets(packets: Uint8Array, onPiece: () => void): void {
     if (packets.length <= pieceBytes) return this.write((out) => out.raw(packets));
     let at = 0;
-    this.#sendPieces({
-      writeSome(out) {
-        out.raw(packets.subarray(at, at += pieceBytes));
-        return at >= packets.length;
+    this.#sendPieces(
+      {
+        writeSome(out) {
+          out.raw(packets.subarray(at, at += pieceBytes));
+          return at >= packets.length;
+        },
+        close() {},
       },
-      close() {},
-    }, { onPiece, onSent() {} });
+      { onPiece, onSent() {} },
+    );
   }
 
   #sendPieces(pieces: Pieces, sending: TreeSending): void {

@@ -371,7 +371,7 @@ export class WatchManager {
     if (after === before) return true;
     if (
       limit?.admits(paths, estimateWatchBytes(path, after) - estimateWatchBytes(path, before), this.bytes) ===
-        false
+      false
     ) {
       return false;
     }

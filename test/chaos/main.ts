@@ -42,8 +42,8 @@ back, watches before data, ephemerals with their sessions, equal trees in the en
   --apache         Apache ZooKeeper instead of Zoon
   --mixed K        the last K servers are Apache's, and all servers take snapshots more often
   --release R      of Apache's servers: ${
-  apacheVersions.join(", ")
-} (default: 3.8 with --apache, else the newest)
+    apacheVersions.join(", ")
+  } (default: 3.8 with --apache, else the newest)
   --binary FILE    default dist/zoon
   --json           print the report as JSON at the end; progress goes to stderr
   --keep           keep data and logs also after success

@@ -64,10 +64,11 @@ conform("a request cut anywhere between two segments is understood", async (t) =
 });
 
 for (
-  const [what, length] of [["negative", -1], ["larger than jute.maxbuffer", payloadBytesMax + 1], [
-    "2^31-1",
-    0x7fffffff,
-  ]] as const
+  const [what, length] of [
+    ["negative", -1],
+    ["larger than jute.maxbuffer", payloadBytesMax + 1],
+    ["2^31-1", 0x7fffffff],
+  ] as const
 ) {
   conform(`a ${what} frame length closes the connection without a reply and keeps the session`, async (t) => {
     const victim = await t.open();

@@ -245,8 +245,8 @@ conform("a permission that lacks fails its operation of a multi alone", async (t
 });
 
 conform("a multi of a thousand creates works", async (t) => {
-  const { entries } = (await t.c.multi(Array.from({ length: 1_000 }, (_, i) =>
-    subOps.create(t.at(`n${i}`))))).body;
+  const { entries } =
+    (await t.c.multi(Array.from({ length: 1_000 }, (_, i) => subOps.create(t.at(`n${i}`))))).body;
   expect(entries.length).toBe(1_000);
   expect((await t.c.exists(t.root)).body.stat).toMatchObject({ cversion: 1_000, numChildren: 1_000 });
   await t.c.multi(Array.from({ length: 1_000 }, (_, i) => subOps.delete(t.at(`n${i}`))));

@@ -194,10 +194,11 @@ export class Generator {
 
   #version(): number {
     const random = this.#random;
-    return random.weighted([[7, -1], [4, random.below(4)], [
-      1,
-      random.pick([-2, 100, 0x7fffffff, -0x80000000]),
-    ]]);
+    return random.weighted([
+      [7, -1],
+      [4, random.below(4)],
+      [1, random.pick([-2, 100, 0x7fffffff, -0x80000000])],
+    ]);
   }
 
   #watcherType(): number {
@@ -240,20 +241,22 @@ export class Generator {
     const random = this.#random;
     const data = this.#data();
     const acl = this.#acl();
-    const type = random.weighted([[8, opcode.create], [4, opcode.create2], [1, opcode.createContainer], [
-      1,
-      opcode.createTTL,
-    ]]);
+    const type = random.weighted([
+      [8, opcode.create],
+      [4, opcode.create2],
+      [1, opcode.createContainer],
+      [1, opcode.createTTL],
+    ]);
     const sequential = random.chance(15);
     if (type === opcode.createTTL) {
-      const flags = random.weighted([[8, sequential ? createFlags.ttlSequential : createFlags.ttl], [
-        1,
-        random.below(8),
-      ]]);
-      const drawn = random.weighted<bigint>([[8, BigInt(random.between(100_000, 1_000_000))], [
-        1,
-        random.pick([0n, -1n, 1n << 40n, (1n << 40n) - 1n]),
-      ]]);
+      const flags = random.weighted([
+        [8, sequential ? createFlags.ttlSequential : createFlags.ttl],
+        [1, random.below(8)],
+      ]);
+      const drawn = random.weighted<bigint>([
+        [8, BigInt(random.between(100_000, 1_000_000))],
+        [1, random.pick([0n, -1n, 1n << 40n, (1n << 40n) - 1n])],
+      ]);
       // A negative ttl with flags for a znode without ttl crashes an Apache server.
       const ttl = flags < createFlags.ttl && drawn < 0n ? 0n : drawn;
       return {

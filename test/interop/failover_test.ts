@@ -63,9 +63,10 @@ for (const apache of target === "zoon" ? apaches : []) {
     await withEnsemble(["zoon", apache, "zoon"], { cfg: holdingCfg }, async (ensemble) => {
       const [follower, peer] = ensemble.members;
       const first = await startLedBy(ensemble, 3);
-      const session = await WireSession.open({ host: follower.host, port: follower.port }, {
-        timeoutMs: 100_000,
-      });
+      const session = await WireSession.open(
+        { host: follower.host, port: follower.port },
+        { timeoutMs: 100_000 },
+      );
       await session.create("/lock", { flags: createFlags.ephemeral });
       await caughtUp(ensemble);
       // Both have the same txns and need each other's vote, so the higher id wins at any speed.

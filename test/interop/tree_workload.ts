@@ -73,11 +73,10 @@ export async function runWorkload(target: Target, stage: string): Promise<LeftSe
     [{ perms: perms.all, scheme: "auth", id: "" }],
     [{ perms: perms.read, scheme: "world", id: "anyone" }],
     [{ perms: perms.all, scheme: "digest", id: `${stage}:rlAaJkHUhPcQ5yYCU7l6q9gTDDw=` }, ...openAcl],
-    [{ perms: perms.read | perms.write, scheme: "ip", id: "10.0.0.0/8" }, {
-      perms: perms.admin,
-      scheme: "ip",
-      id: "127.0.0.1",
-    }],
+    [
+      { perms: perms.read | perms.write, scheme: "ip", id: "10.0.0.0/8" },
+      { perms: perms.admin, scheme: "ip", id: "127.0.0.1" },
+    ],
   ];
   await done(acls.map((acl, i) => main.create(`${root}/acl-${i}`, { acl, data: `${i}` })));
   await done(acls.map((acl, i) => main.setACL(`${root}/acl-${(i + 1) % acls.length}`, acl)));

@@ -52,19 +52,29 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
   [
     "nor if it has lost both files of its history",
     "stop",
-    [["restore", 1], ["drop: .zoon.epochs", 1], ["drop: epochHistory", 1], ["start", 2], ["start", 3], [
-      "stop",
-      3,
-    ], ["start", 1]],
+    [
+      ["restore", 1],
+      ["drop: .zoon.epochs", 1],
+      ["drop: epochHistory", 1],
+      ["start", 2],
+      ["start", 3],
+      ["stop", 3],
+      ["start", 1],
+    ],
     null,
   ],
   [
     "its own writes are not erased then either",
     "kill",
-    [["restore", 3], ["restore", 1], ["start", 3], ["start", 1], ["drop: .zoon.epochs", 3], [
-      "drop: epochHistory",
-      3,
-    ], ["replace", 1]],
+    [
+      ["restore", 3],
+      ["restore", 1],
+      ["start", 3],
+      ["start", 1],
+      ["drop: .zoon.epochs", 3],
+      ["drop: epochHistory", 3],
+      ["replace", 1],
+    ],
     [3, 1, 2],
   ],
   [
@@ -128,10 +138,14 @@ test.each([
 
 test("a damaged server that has abstained for long hears of a leader that a later round elects", () => {
   const stops = [4, 1, 2].map((id): Step => ["stop", id]);
-  const steps: Step[] = [["kill", 3], ...stops, ["restore", 5], ["remove log", 3], ["restore", 4], [
-    "set back",
-    2,
-  ]];
+  const steps: Step[] = [
+    ["kill", 3],
+    ...stops,
+    ["restore", 5],
+    ["remove log", 3],
+    ["restore", 4],
+    ["set back", 2],
+  ];
   const order = [3, 4, 2, 1, 5];
   expect(() => playPlan({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 55 })).not
     .toThrow();

@@ -39,9 +39,12 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
     throw failure(`${file} has no znode ${oldPath}`);
   }
   await using client = await openSessionFromFlags(flags);
-  await restorePath(client, tree, { servers, path, to }, {
-    existing: flags.missing ? "keep" : "replace",
-    deleteOthers: flags.delete === true,
-  }, flags);
+  await restorePath(
+    client,
+    tree,
+    { servers, path, to },
+    { existing: flags.missing ? "keep" : "replace", deleteOthers: flags.delete === true },
+    flags,
+  );
   return ExitCode.done;
 }

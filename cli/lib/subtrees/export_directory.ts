@@ -125,10 +125,10 @@ export function identifyDirectoryPlan({ directory, files, changes }: DirectoryPl
       changes.values().flatMap(({ action, relativePath: path, isDirectory }): Fact[] => {
         const line = `${action} ${path}\0`;
         if (action === "delete") return [[`${line}${isDirectory ? "" : lstatSync(directory + path).size}`]];
-        return [[line, files.get(path)], [
-          line,
-          action === "setData" ? readFileSync(directory + path) : null,
-        ]];
+        return [
+          [line, files.get(path)],
+          [line, action === "setData" ? readFileSync(directory + path) : null],
+        ];
       }),
     );
   } catch (error) {

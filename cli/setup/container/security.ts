@@ -32,10 +32,10 @@ export function readSecuritySettings(variables: Variables, loginFile: string): P
     }
   }
   if (variables.isYes("ZOO_ENABLE_QUORUM_AUTH")) {
-    const learner = [["username", requireVariable(variables, "ZOO_QUORUM_LEARNER_USER")], [
-      "password",
-      requireVariable(variables, "ZOO_QUORUM_LEARNER_PASSWORD"),
-    ]] as const;
+    const learner = [
+      ["username", requireVariable(variables, "ZOO_QUORUM_LEARNER_USER")],
+      ["password", requireVariable(variables, "ZOO_QUORUM_LEARNER_PASSWORD")],
+    ] as const;
     sections.push(["QuorumLearner", learner]);
     sections.push([
       "QuorumServer",

@@ -51,9 +51,10 @@ export const deleteAllCommand = defineCommand({
     for (const path of dropNestedPaths(paths)) {
       if (signal.aborted) throw interrupted();
       try {
-        const deleted = await (isDry
-          ? printSubtreePaths(path, call.json, shell)
-          : deleteOneSubtree(path, call.flags.batch, shell, undo));
+        const deleted =
+          await (isDry
+            ? printSubtreePaths(path, call.json, shell)
+            : deleteOneSubtree(path, call.flags.batch, shell, undo));
         undo?.paths.add(path);
         done.push({ path, deleted });
       } catch (error) {

@@ -90,9 +90,11 @@ export const duCommand = defineCommand({
 });
 
 function formatSizeTable(sizes: readonly Size[], hidden: number, { paint }: Screen): string {
-  const columns = [{ title: "data", right: true }, { title: "znodes", right: true }, {
-    title: "path",
-  }] as const;
+  const columns = [
+    { title: "data", right: true },
+    { title: "znodes", right: true },
+    { title: "path" },
+  ] as const;
   const rows = sizes.map((
     { bytes, znodes, path },
   ) => [formatBytes(bytes), groupDigits(znodes), showText(path)]);

@@ -36,15 +36,14 @@ function expandVersionName(name: string): readonly TlsVersion[] {
 const versions: ValueType<readonly TlsVersion[]> = {
   schema: () =>
     z.pipe(
-      list("").schema().check(z.refine((names) =>
-        names.flatMap(expandVersionName).length > 0 && names.every((name) =>
-          obsolete.test(name) || expandVersionName(name).length > 0
-        )
-      )),
+      list("").schema().check(
+        z.refine((names) =>
+          names.flatMap(expandVersionName).length > 0 &&
+          names.every((name) => obsolete.test(name) || expandVersionName(name).length > 0)
+        ),
+      ),
       z.transform((names) =>
-        allVersions.filter((version) =>
-          names.flatMap(expandVersionName).includes(version)
-        )
+        allVersions.filter((version) => names.flatMap(expandVersionName).includes(version))
       ),
     ),
   expected: "TLSv1.3, TLSv1.2, or both, separated by a comma",

@@ -251,15 +251,19 @@ function connectTo(
           if (keepAlive) raw.setKeepAlive(true);
           if (secure !== undefined) {
             isConnected = true;
-            return secure.dialSecurely(raw, { ...secure, address }, {
-              done(tls, certificate) {
-                disarm();
-                const opened = BunSocket.open(tls, address, port, open, { certificate, isClient: false });
-                secure.identity.watch(opened);
-                resolve(opened);
+            return secure.dialSecurely(
+              raw,
+              { ...secure, address },
+              {
+                done(tls, certificate) {
+                  disarm();
+                  const opened = BunSocket.open(tls, address, port, open, { certificate, isClient: false });
+                  secure.identity.watch(opened);
+                  resolve(opened);
+                },
+                failed: (reason) => void (late || fail(reason)),
               },
-              failed: (reason) => void (late || fail(reason)),
-            });
+            );
           }
           disarm();
           resolve(BunSocket.open(raw, address, port, open));

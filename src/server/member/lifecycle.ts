@@ -349,20 +349,20 @@ export class Lifecycle {
         return this.#enterStep(to, { step: "draining" }, { kind: "pause writes" });
       case "draining":
         if (!facts.isDrained(to)) return isLate ? this.#abortHandOver(to, "it did not catch up in time") : [];
-        return this.#enterStep(to, { step: "telling successor" }, {
-          kind: "name leader",
-          leader: to,
-          recipient: to,
-        });
+        return this.#enterStep(
+          to,
+          { step: "telling successor" },
+          { kind: "name leader", leader: to, recipient: to },
+        );
       case "telling successor":
         if (successor !== undefined) {
           return isLate ? this.#abortHandOver(to, "it did not answer in time") : [];
         }
-        return this.#enterStep(to, { step: "telling others" }, {
-          kind: "name leader",
-          leader: to,
-          recipient: "all",
-        });
+        return this.#enterStep(
+          to,
+          { step: "telling others" },
+          { kind: "name leader", leader: to, recipient: "all" },
+        );
       case "telling others":
         return isLate || facts.haveLearnersLeft ? this.#finishHandOver(state) : [];
     }

@@ -15,11 +15,11 @@ export class MemberNetwork {
   constructor(world: ServingEnvironment, ensemble: EnsembleConfig, memberHosts: () => readonly string[]) {
     const network = this.withoutLogins = world.peerNetwork?.(memberHosts) ?? world.network;
     this.#hasTls = world.peerNetwork !== undefined;
-    this.logins = ensemble.sasl && new PeerLogins({ ...world, network, log: world.logger }, {
-      sasl: ensemble.sasl,
-      limitMs: ensemble.electionHandshakeMs,
-      memberHosts,
-    });
+    this.logins = ensemble.sasl &&
+      new PeerLogins(
+        { ...world, network, log: world.logger },
+        { sasl: ensemble.sasl, limitMs: ensemble.electionHandshakeMs, memberHosts },
+      );
   }
 
   /** The network for the quorum port. It hands over a connection only after the login has succeeded. */

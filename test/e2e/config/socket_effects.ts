@@ -135,9 +135,12 @@ export const socketEffects: readonly KeyEffect[] = requiring(isLinux, [
     } finally {
       peer.close();
     }
-  }, [["tcpKeepAlive", "true", true, false], ["tcpKeepAlive", "true", true, false, {
-    sslQuorum: "true",
-    "ssl.quorum.keyStore.location": locateStore("plain.pem"),
-    "ssl.quorum.trustStore.location": locateStore("ca.pem"),
-  }]]),
+  }, [
+    ["tcpKeepAlive", "true", true, false],
+    ["tcpKeepAlive", "true", true, false, {
+      sslQuorum: "true",
+      "ssl.quorum.keyStore.location": locateStore("plain.pem"),
+      "ssl.quorum.trustStore.location": locateStore("ca.pem"),
+    }],
+  ]),
 ]);

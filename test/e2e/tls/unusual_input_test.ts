@@ -63,23 +63,26 @@ describe.each(variants.slice(0, process.platform === "linux" ? 2 : 1))("a server
       jaas,
       [...sections, `QuorumLearner { ${module} username="bob" password="secret"; };`].join("\n"),
     );
-    server = await startMember({
-      "server.1": `127.0.0.1:${ports.quorum}:${ports.election}`,
-      "server.2": `127.0.0.1:${await freePort()}:${await freePort()}:observer`,
-      standaloneEnabled: "false",
-      secureClientPort: String(ports.client),
-      secureClientPortAddress: "127.0.0.1",
-      "admin.enableServer": "true",
-      "admin.serverAddress": "127.0.0.1",
-      "admin.serverPort": String(ports.admin),
-      "admin.portUnification": "true",
-      "admin.needClientAuth": "true",
-      "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
-      "metricsProvider.httpHost": "127.0.0.1",
-      "metricsProvider.httpsPort": String(ports.metrics),
-      "java.security.auth.login.config": jaas,
-      "quorum.auth.enableSasl": "true",
-    }, { flags });
+    server = await startMember(
+      {
+        "server.1": `127.0.0.1:${ports.quorum}:${ports.election}`,
+        "server.2": `127.0.0.1:${await freePort()}:${await freePort()}:observer`,
+        standaloneEnabled: "false",
+        secureClientPort: String(ports.client),
+        secureClientPortAddress: "127.0.0.1",
+        "admin.enableServer": "true",
+        "admin.serverAddress": "127.0.0.1",
+        "admin.serverPort": String(ports.admin),
+        "admin.portUnification": "true",
+        "admin.needClientAuth": "true",
+        "metricsProvider.className": "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
+        "metricsProvider.httpHost": "127.0.0.1",
+        "metricsProvider.httpsPort": String(ports.metrics),
+        "java.security.auth.login.config": jaas,
+        "quorum.auth.enableSasl": "true",
+      },
+      { flags },
+    );
     await server.until(
       "all ports",
       () =>

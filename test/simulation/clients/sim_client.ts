@@ -155,16 +155,21 @@ export class SimClient implements SessionObserver {
     const session = this.#session;
     if (session === null) {
       if (!this.#opensSessions) return;
-      this.#session = new SimSession(this.name, { process, network }, {
-        // Each twice in a row: a client that lost its connection often comes back to the same server.
-        servers: chance.shuffled(settings.servers).flatMap((server) => [server, server]),
-        sessionTimeoutMs: settings.sessionTimeoutMs,
-        readOnlyAllowed: settings.readOnlyAllowed,
-        session: null,
-        random: chance,
-        countsAnew: settings.countsAnew,
-        hasReadTimeout: settings.hasReadTimeout,
-      }, this);
+      this.#session = new SimSession(
+        this.name,
+        { process, network },
+        {
+          // Each twice in a row: a client that lost its connection often comes back to the same server.
+          servers: chance.shuffled(settings.servers).flatMap((server) => [server, server]),
+          sessionTimeoutMs: settings.sessionTimeoutMs,
+          readOnlyAllowed: settings.readOnlyAllowed,
+          session: null,
+          random: chance,
+          countsAnew: settings.countsAnew,
+          hasReadTimeout: settings.hasReadTimeout,
+        },
+        this,
+      );
       return;
     }
     // Connecting makes it act again.
@@ -191,10 +196,11 @@ function setupRequests({ registers }: WorkloadSettings): Request[] {
   for (let index = 1; index <= registers; index++) paths.push(`/r/${index}`);
   // In one multi: as in Apache, the usage is counted right only if the limits are created first.
   const quota = "/zookeeper/quota/n";
-  const parts = [["", ""], ["/zookeeper_limits", "count=1000,bytes=-1"], [
-    "/zookeeper_stats",
-    "count=0,bytes=0",
-  ]]
+  const parts = [
+    ["", ""],
+    ["/zookeeper_limits", "count=1000,bytes=-1"],
+    ["/zookeeper_stats", "count=0,bytes=0"],
+  ]
     .map(([name, data]) => ({ kind: "create", path: quota + name, data, version: -1 } as const));
   return [...paths.map(create), { kind: "multi", path: quota, parts }];
 }

@@ -115,10 +115,14 @@ const markerOpenings: readonly (readonly [marker: typeof markers[number], steps:
   [".zoon.heard", [["stop", 2], ["replace", 3], ["stop", 1], ["wipe", 2], ["kill", 3]]],
   ...interruptions.flatMap((interruption): typeof markerOpenings => [
     [".zoon.doubt", [["damage", 3], [interruption, 3]]],
-    [".zoon.doubt", [["stop", 3], ["restore", 1], ["restore", 2], ["start", 1], ["start", 2], [
-      interruption,
-      3,
-    ]]],
+    [".zoon.doubt", [
+      ["stop", 3],
+      ["restore", 1],
+      ["restore", 2],
+      ["start", 1],
+      ["start", 2],
+      [interruption, 3],
+    ]],
   ]),
 ];
 

@@ -32,8 +32,10 @@ export function revealFields(files: RegExp): void {
     name: "private fields",
     setup: (build) =>
       void build.onLoad({ filter: files }, ({ path }) => ({
-        contents: readFileSync(path, "utf8").replace(classPattern, (_all, body, name) =>
-          addReader(path, name, body)),
+        contents: readFileSync(path, "utf8").replace(
+          classPattern,
+          (_all, body, name) => addReader(path, name, body),
+        ),
         loader: "ts",
       })),
   });

@@ -4,10 +4,11 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 import { usualTimes } from "./unnoticed_elections.ts";
 
-const outages = [{ delayMs: 1, fails: true }, { delayMs: 600_000, fails: true }, {
-  delayMs: 10_000,
-  fails: false,
-}];
+const outages = [
+  { delayMs: 1, fails: true },
+  { delayMs: 600_000, fails: true },
+  { delayMs: 10_000, fails: false },
+];
 
 function expectNextEpoch(stage: Stage, servers: readonly SimServer[], epoch: number, withinMs: number): void {
   stage.until(

@@ -22,11 +22,11 @@ const lowerMaxbuffer: Scenario = {
   summary: "A member with a lower jute.maxbuffer has missed a larger write, and gets one snapshot",
   run(trace) {
     for (
-      const [bytes, isWiped, how] of [[5000, false, "SNAP"], [5000, true, "SNAP"], [
-        900,
-        false,
-        "DIFF",
-      ]] as const
+      const [bytes, isWiped, how] of [
+        [5000, false, "SNAP"],
+        [5000, true, "SNAP"],
+        [900, false, "DIFF"],
+      ] as const
     ) {
       const stage = new Stage({ trace, ownKeys: [{ "jute.maxbuffer": "1000" }] }).start();
       const [client, small] = [stage.client(stage.leader), stage.server(1)];

@@ -59,20 +59,24 @@ class StuckStage extends Stage {
     server.kill();
     const { process } = this.ensemble.addForeignMachine();
     const network = this.ensemble.network.for(process, host);
-    const port: ElectionPort = new ElectionPort({ network, clock: process, log: silentLogger }, {
-      self,
-      connectMs: 5000,
-      handshakeMs: 5000,
-      bindAttempts: 1,
-      addressesOf: (id) => [{ host: machineOf(id).name, electionPort: ports.election }],
-    }, {
-      onMessage: (from, bytes) => {
-        if (decodeNotification(bytes)?.state !== "LOOKING") return;
-        process.setTimer(answerMs, () => port.send(from, stuck.vote));
+    const port: ElectionPort = new ElectionPort(
+      { network, clock: process, log: silentLogger },
+      {
+        self,
+        connectMs: 5000,
+        handshakeMs: 5000,
+        bindAttempts: 1,
+        addressesOf: (id) => [{ host: machineOf(id).name, electionPort: ports.election }],
       },
-      onLinkUp() {},
-      onLinkDown() {},
-    });
+      {
+        onMessage: (from, bytes) => {
+          if (decodeNotification(bytes)?.state !== "LOOKING") return;
+          process.setTimer(answerMs, () => port.send(from, stuck.vote));
+        },
+        onLinkUp() {},
+        onLinkDown() {},
+      },
+    );
     process.take("io", () => void port.listen([{ host: host.name, port: ports.election }]));
     const stuck: StuckPort = { port, process, vote: new Uint8Array() };
     this.#stuck.set(server, stuck);

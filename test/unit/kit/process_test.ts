@@ -75,11 +75,11 @@ test.skipIf(process.platform === "win32").each(pickCases([
       const paused = startProcess([script]);
       startProcess(["sh", "-c", '"$0" & wait', script], { ownGroup: true });
       new (${
-      importFromKit("processes/terminal.ts")
-    }.TerminalRun)(["nohup", script], { columns: 80, cwd: directory });
+        importFromKit("processes/terminal.ts")
+      }.TerminalRun)(["nohup", script], { columns: 80, cwd: directory });
       (await ${
-      importFromKit("processes/ensemble.ts")
-    }.createEnsemble(["zoon"], { binary: script })).members[0].start();
+        importFromKit("processes/ensemble.ts")
+      }.createEnsemble(["zoon"], { binary: script })).members[0].start();
       const pids = await ${importFromKit("wait.ts")}.until("four processes", async () => {
         const pids = (await Bun.file(script + ".pids").text().catch(() => "")).match(/\\d+/g);
         return pids?.length === 4 && pids.map(Number);

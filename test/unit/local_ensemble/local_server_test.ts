@@ -13,9 +13,10 @@ beforeEach(() => {
 /** A server that logs this text and ends. */
 function serverOf(text: string): LocalServer {
   const ports = { client: 0, quorum: 0, election: 0 };
-  return new LocalServer({ id: 1, isObserver: false, home, logFile: join(home, "zoon.log"), ports }, {
-    command: () => [process.execPath, "-e", `process.stderr.write(${JSON.stringify(text)})`],
-  });
+  return new LocalServer(
+    { id: 1, isObserver: false, home, logFile: join(home, "zoon.log"), ports },
+    { command: () => [process.execPath, "-e", `process.stderr.write(${JSON.stringify(text)})`] },
+  );
 }
 
 const line = (level: string, message: string) => `2026-11-27T10:38:08.866Z ${level.padEnd(5)} ${message}\n`;

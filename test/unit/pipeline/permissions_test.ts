@@ -153,11 +153,10 @@ test.each(
 test.each([["admin", "bob:hash"], ["read", "bob:x"]] as const)(
   "with the permission %s, getACL shows %s",
   (name, id) => {
-    const others = [{ perms: every, scheme: "digest", id: "bob:hash" }, {
-      perms: every,
-      scheme: "ip",
-      id: "::2",
-    }];
+    const others = [
+      { perms: every, scheme: "digest", id: "bob:hash" },
+      { perms: every, scheme: "ip", id: "::2" },
+    ];
     const { body } = serveWith(Perms[name], others)(OpCode.getACL);
     expect(body.vector(decodeAcl)!.map((entry) => entry.id)).toEqual(["anyone", id, "::2"]);
     expect(body.remaining).toBe(statBytes);

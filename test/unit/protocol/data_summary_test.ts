@@ -23,10 +23,11 @@ const data = {
 
 test("a summary travels with a vote", () => {
   for (
-    const changes of [{}, { state: "damaged", isAcceptedKnown: false }, {
-      state: "empty",
-      isDeclaredNew: true,
-    }] as const
+    const changes of [
+      {},
+      { state: "damaged", isAcceptedKnown: false },
+      { state: "empty", isDeclaredNew: true },
+    ] as const
   ) {
     const told = { ...vote, data: { ...data, ...changes } };
     expect(decodeNotification(encodeNotification(told))).toEqual(told);

@@ -11,11 +11,10 @@ function purgesOf(servesFrom: number): number[] {
     planFirstPurge: (_: unknown, done: (inMs: number) => void) => done(2000),
     purge: () => minutes.push(minute),
   };
-  const chore = makePurgeTask({ keepSnapshots: 3, everyMs: 3_600_000 }, {
-    clock: { monotonicMs: () => 0 },
-    hub,
-    snapshots,
-  });
+  const chore = makePurgeTask(
+    { keepSnapshots: 3, everyMs: 3_600_000 },
+    { clock: { monotonicMs: () => 0 }, hub, snapshots },
+  );
   for (; minute < 180; minute++) {
     if (minute >= servesFrom) hub.role = {} as Role;
     chore.run(minute * 60_000);
@@ -24,8 +23,9 @@ function purgesOf(servesFrom: number): number[] {
 }
 
 test("the first purge waits until the server serves, but no longer than an hour", () => {
-  expect([0, 10, Infinity].map((minute) => purgesOf(minute))).toEqual([[1, 61, 121], [10, 70, 130], [
-    60,
-    120,
-  ]]);
+  expect([0, 10, Infinity].map((minute) => purgesOf(minute))).toEqual([
+    [1, 61, 121],
+    [10, 70, 130],
+    [60, 120],
+  ]);
 });

@@ -59,9 +59,12 @@ test("deletions are spread by the rate allowed", () => {
 
 test("with a short interval, a znode whose deletion is in flight is not found again at once", () => {
   const deleted: string[] = [];
-  const reaper = new Reaper(treeWithTtls(1), { ...config, checkEveryMs: 1 }, {
-    submitInternalWrite: (_op, body) => deleted.push(body.string()!) > 0,
-  }, 0);
+  const reaper = new Reaper(
+    treeWithTtls(1),
+    { ...config, checkEveryMs: 1 },
+    { submitInternalWrite: (_op, body) => deleted.push(body.string()!) > 0 },
+    0,
+  );
   reaper.tick(1, 5000);
   reaper.tick(2, 5000);
   // By the time that the rate allows another deletion, the znode is no longer due.

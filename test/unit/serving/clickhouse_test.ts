@@ -205,10 +205,11 @@ describe("filtered lists", () => {
   test("give Stat and data of each child in the order of the names, if they are asked for", () => {
     const { bench, client } = family();
     for (
-      const fields of [{ stats: true, data: true }, { stats: false, data: true }, {
-        stats: false,
-        data: false,
-      }]
+      const fields of [
+        { stats: true, data: true },
+        { stats: false, data: true },
+        { stats: false, data: false },
+      ]
     ) {
       const { body } = ask(bench, client, OpCode.listWithStatAndData, (writer) => {
         encodeListWithStatAndData(writer, "/p", false, ChildKind.all, fields);

@@ -178,10 +178,12 @@ describe("order of replies", () => {
     expect(reader.take().map((sent) => sent.error)).toEqual([ErrorCode.noNode]);
     bench.sync();
     bench.endTurn();
-    expect(writer.take().map((sent) => [sent.xid, sent.error])).toEqual([[1, 0], [2, 0], [3, 0], [
-      4,
-      ErrorCode.noNode,
-    ]]);
+    expect(writer.take().map((sent) => [sent.xid, sent.error])).toEqual([
+      [1, 0],
+      [2, 0],
+      [3, 0],
+      [4, ErrorCode.noNode],
+    ]);
   });
 
   test.each([[Perms.all, 1], [Perms.write, 0]])(
@@ -217,10 +219,11 @@ describe("order of replies", () => {
     client.request(2, OpCode.create, (body) => body.int(77));
     client.request(3, OpCode.ping);
     bench.settle();
-    expect(client.take().map((sent) => [sent.xid, sent.error])).toEqual([[1, 0], [
-      2,
-      ErrorCode.marshallingError,
-    ], [-2, 0]]);
+    expect(client.take().map((sent) => [sent.xid, sent.error])).toEqual([
+      [1, 0],
+      [2, ErrorCode.marshallingError],
+      [-2, 0],
+    ]);
   });
 
   test("an unknown operation is refused and ends the connection; later requests are ignored", () => {
@@ -230,10 +233,10 @@ describe("order of replies", () => {
     client.request(2, 55);
     client.request(3, OpCode.create, createBody("/b"));
     bench.settle();
-    expect(client.take().map((sent) => [sent.xid, sent.error])).toEqual([[1, 0], [
-      2,
-      ErrorCode.unimplemented,
-    ]]);
+    expect(client.take().map((sent) => [sent.xid, sent.error])).toEqual([
+      [1, 0],
+      [2, ErrorCode.unimplemented],
+    ]);
     expect(client.ended).toBe(true);
     expect(bench.tree.store.findPath("/b")).toBe(noZnode);
   });

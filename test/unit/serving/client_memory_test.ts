@@ -63,10 +63,10 @@ describe("while replies fill their memory", () => {
     expect(xidsOf(client)).toEqual([1]);
     holder.end();
     server.settle();
-    expect(client.take().map(({ xid, body }) => [xid, body.remaining > 100_000])).toEqual([[2, true], [
-      3,
-      false,
-    ]]);
+    expect(client.take().map(({ xid, body }) => [xid, body.remaining > 100_000])).toEqual([
+      [2, true],
+      [3, false],
+    ]);
   });
 
   test("a client with nothing unsent gets any number of replies that the kernel takes at once", () => {

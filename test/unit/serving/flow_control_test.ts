@@ -172,10 +172,10 @@ describe("a reply", () => {
     });
     client.request(2, OpCode.exists, readBody("/"));
     bench.settle();
-    expect(client.take().map(({ xid, error }) => [xid, error])).toEqual([[1, ErrorCode.marshallingError], [
-      2,
-      0,
-    ]]);
+    expect(client.take().map(({ xid, error }) => [xid, error])).toEqual([
+      [1, ErrorCode.marshallingError],
+      [2, 0],
+    ]);
   });
 });
 

@@ -33,10 +33,11 @@ function readMany(client: BenchClient, codes: readonly number[]): void {
   });
 }
 
-describe.each([["data", OpCode.getData], ["children", OpCode.getChildren], [
-  "children and stat",
-  OpCode.getChildren2,
-]])(
+describe.each([
+  ["data", OpCode.getData],
+  ["children", OpCode.getChildren],
+  ["children and stat", OpCode.getChildren2],
+])(
   "a herd that reads %s",
   (_what, code) => {
     slowTest("holds one copy, until the last reply is sent or its client is disconnected", () => {

@@ -99,10 +99,10 @@ describe("SessionTracker", () => {
     const touched = tracker.add(3n, 500, 0);
     touched.heardMs = 500;
     tracker.add(4n, 500, 0).closing = true;
-    expect([...tracker.groupIdsByDeadline()]).toEqual([[600, [2n]], [
-      1100,
-      expect.arrayContaining([1n, 3n]),
-    ]]);
+    expect([...tracker.groupIdsByDeadline()]).toEqual([
+      [600, [2n]],
+      [1100, expect.arrayContaining([1n, 3n])],
+    ]);
     expect([...tracker.sessions()].length).toBe(4);
   });
 

@@ -38,11 +38,7 @@ const stepsPerLife = 60;
 const sessions = [0x100n, 0x200n, 0x300n];
 const acls: readonly (readonly Acl[])[] = [
   openAcl,
-  [{ perms: Perms.read, scheme: "world", id: "anyone" }, {
-    perms: Perms.all,
-    scheme: "ip",
-    id: "127.0.0.1",
-  }],
+  [{ perms: Perms.read, scheme: "world", id: "anyone" }, { perms: Perms.all, scheme: "ip", id: "127.0.0.1" }],
   [{ perms: Perms.all, scheme: "ip", id: "127.0.0.1" }],
 ];
 

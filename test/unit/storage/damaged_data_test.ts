@@ -205,10 +205,10 @@ describe("a server that has served a new txn", () => {
 
   test("knows its epochs and that the txn was committed", () => {
     const { history, committed } = openDatabase(served().disk).database.summary;
-    expect([history.map(({ epoch, follows }) => [epoch, follows]), committed]).toEqual([[[1, 0], [
-      2,
-      epochs[0][2],
-    ]], next]);
+    expect([history.map(({ epoch, follows }) => [epoch, follows]), committed]).toEqual([[
+      [1, 0],
+      [2, epochs[0][2]],
+    ], next]);
   });
 
   test("is empty after `rm version-2/*`, whatever hidden files are left", () => {

@@ -44,11 +44,10 @@ test("a file of version 1 gives its fingerprints, and leaves the ends of the epo
   const lines = "1 97\n3 4000000000";
   expect(readHistory(diskWith(`${lines}\n${crc32(lines)}`), "/v2")).toEqual({
     ...noHistory,
-    history: [{ epoch: 1, fingerprint: 97, follows: zxidOf("1.0") }, {
-      epoch: 3,
-      fingerprint: 4_000_000_000,
-      follows: zxidOf("3.0"),
-    }],
+    history: [
+      { epoch: 1, fingerprint: 97, follows: zxidOf("1.0") },
+      { epoch: 3, fingerprint: 4_000_000_000, follows: zxidOf("3.0") },
+    ],
   });
 });
 

@@ -208,10 +208,11 @@ describe("the first purge after a start", () => {
     Math.floor(
       runNow(
         disk,
-        computeFirstPurgeDelay({ disk, dirs, logger: silentLogger }, { ...config, isConfigured }, {
-          keep: 3,
-          nowMs: minute * 60_000,
-        }),
+        computeFirstPurgeDelay(
+          { disk, dirs, logger: silentLogger },
+          { ...config, isConfigured },
+          { keep: 3, nowMs: minute * 60_000 },
+        ),
       ) /
         60_000,
     );

@@ -89,10 +89,11 @@ describe("the subject of a certificate", () => {
     const fields = [der(Tag.integer, new Uint8Array(1)), empty, empty, empty, der(Tag.sequence, part)];
     expect(readSubject(der(Tag.sequence, der(Tag.sequence, ...fields))) === `CN=${long}`).toBe(true);
     for (
-      const [text, isOne] of [[`CN=${long}`, true], [`CN=${"\\,".repeat(500_000)}`, true], [
-        "1.".repeat(500_000),
-        false,
-      ]]
+      const [text, isOne] of [
+        [`CN=${long}`, true],
+        [`CN=${"\\,".repeat(500_000)}`, true],
+        ["1.".repeat(500_000), false],
+      ]
     ) {
       expect(isCertificateSubject(String(text))).toBe(Boolean(isOne));
     }

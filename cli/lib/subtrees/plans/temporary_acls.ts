@@ -51,9 +51,10 @@ export class TemporaryAcls {
     return this.#forEach(changes, (hasFailed) => hasFailed || signal.aborted, async (change) => {
       const { path, znode, oldAcl, aclVersion, hasNewData } = change;
       // The readers of the old data must not see the new data, nor the other way round.
-      const acl = await (hasNewData
-        ? this.#parents.makeInterimAcl(oldAcl, znode.acl)
-        : this.#parents.addOwnEntries(znode.acl));
+      const acl =
+        await (hasNewData
+          ? this.#parents.makeInterimAcl(oldAcl, znode.acl)
+          : this.#parents.addOwnEntries(znode.acl));
       if (signal.aborted) {
         return;
       }

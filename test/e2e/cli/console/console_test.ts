@@ -281,10 +281,10 @@ describe("over HTTP", () => {
     expect((await page.get("history?path=/closed")).status).toBe(403);
     await zk.delete("/closed");
     const closed = await page.get("history?path=/closed");
-    expect(closed.body.changes).toMatchObject([{ kind: "delete", data: null }, {
-      kind: "create",
-      data: null,
-    }]);
+    expect(closed.body.changes).toMatchObject([
+      { kind: "delete", data: null },
+      { kind: "create", data: null },
+    ]);
     await page.run.stop();
   });
 

@@ -47,10 +47,10 @@ test("a console without a login needs no password, and one with --password-file 
   const file = makeTempPath();
   await Bun.write(file, "given");
   for (
-    const [flags, password] of [[[], undefined], [
-      ["--auth", env.ZOON_AUTH, "--password-file", file],
-      "given",
-    ]] as const
+    const [flags, password] of [
+      [[], undefined],
+      [["--auth", env.ZOON_AUTH, "--password-file", file], "given"],
+    ] as const
   ) {
     const run = startZoon(["console", "-s", server.address, ...flags]);
     const [, url] = await run.line(/^(http:\S+)\//);

@@ -68,10 +68,10 @@ test("the bench starts servers for each size, with the keys and the disk that we
   const { clusters, results }: JsonReport = JSON.parse(run.out);
   const ticks = clusters.map(({ servers }) => servers.map(({ configuration }) => configuration?.tickTime));
   expect(ticks).toEqual([["700"], ["700", "700"]]);
-  expect(results.map(({ clusterIndex, all }) => [clusterIndex, all.p50Ms! >= 20])).toEqual([[0, true], [
-    1,
-    true,
-  ]]);
+  expect(results.map(({ clusterIndex, all }) => [clusterIndex, all.p50Ms! >= 20])).toEqual([
+    [0, true],
+    [1, true],
+  ]);
   for (const { fsyncMs } of results) expect(fsyncMs).toBeGreaterThanOrEqual(20);
   expect(run.files()).toEqual([]);
 });
@@ -106,10 +106,10 @@ test("each value of --vary gets its servers, and each round its fault", async ()
   await run.ended;
   const { clusters, results, variants }: JsonReport = JSON.parse(run.out);
   expect(clusters.map(({ servers }) => servers[0].configuration?.tickTime)).toEqual(["600", "700"]);
-  expect(variants.map(({ name, rounds }) => [name, rounds.length])).toEqual([["tickTime=600", 2], [
-    "tickTime=700",
-    2,
-  ]]);
+  expect(variants.map(({ name, rounds }) => [name, rounds.length])).toEqual([
+    ["tickTime=600", 2],
+    ["tickTime=700", 2],
+  ]);
   for (const { faults, goal } of results) {
     expect(faults!.events).toMatchObject([{ action: "kill", node: 1 }]);
     expect([faults!.writes.missing, goal!.lines.at(-1)!.text]).toEqual([0, "No session was lost"]);

@@ -271,11 +271,10 @@ describe("--fail-if-slower 10%", () => {
   test("gives no verdict while a side gains on the other, whichever it is", () => {
     const [warm, cold] = [roundsOf(100, 100, 100, 100, 100), roundsOf(60, 62, 64, 65, 67)];
     for (
-      const [a, b, gaining] of [[warm, cold, "B kept gaining on A"], [
-        cold,
-        warm,
-        "A kept gaining on B",
-      ]] as const
+      const [a, b, gaining] of [
+        [warm, cold, "B kept gaining on A"],
+        [cold, warm, "A kept gaining on B"],
+      ] as const
     ) {
       const { decision, details } = judged(a, b);
       expect(decision).toBe("cannot tell");
@@ -378,12 +377,10 @@ describe("saved runs", () => {
       durationMs: 7,
       seed: 9,
     };
-    const { err, exitCode } = await run([defineBenchCommand()], [
-      "bench",
-      "compare",
-      released,
-      fileOf({ ...today, parameters }),
-    ]);
+    const { err, exitCode } = await run(
+      [defineBenchCommand()],
+      ["bench", "compare", released, fileOf({ ...today, parameters })],
+    );
     expect(err).toContain("ran different loads: --connections 50 and 10; --rate none and 5. Measure both");
     expect(exitCode).toBe(2);
   });

@@ -168,10 +168,11 @@ describe("a run", () => {
 
   test("does not begin if the file of --html cannot be written", async () => {
     for (
-      const [file, reason] of [[makeTempDir(), "name a file"], ["", "name a file"], [
-        makeTempPath("none/page.html"),
-        "",
-      ]]
+      const [file, reason] of [
+        [makeTempDir(), "name a file"],
+        ["", "name a file"],
+        [makeTempPath("none/page.html"), ""],
+      ]
     ) {
       expect(await failure(bench(`--html ${file}`))).toMatchObject({
         exitCode: 2,

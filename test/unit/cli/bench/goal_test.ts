@@ -41,10 +41,10 @@ describe("a goal", () => {
 
   test("lets a fault break connections, but counts their waits, other errors and lost sessions", () => {
     const failedIn = (phase: string, waitedMs: number, lostSessions = 0) => {
-      const outcome = outcomeOf({ gets: 900 }, {
-        plan: { rate: 1000 },
-        ends: [{ lostConnections: 9, lostSessions }],
-      });
+      const outcome = outcomeOf(
+        { gets: 900 },
+        { plan: { rate: 1000 }, ends: [{ lostConnections: 9, lostSessions }] },
+      );
       const counters = new Counters();
       counters.recordFailure(0, "CONNECTIONLOSS", 100);
       counters.recordWait(0, waitedMs, 100);

@@ -45,11 +45,10 @@ test.each([...operationNames])("%s sends requests, succeeds, and is counted", as
 
   const before = await readCounts();
   const servers = [{ host: server.host, port: server.port }];
-  const outcome = await runRound({ ...plan, servers, root: tree.path }, {
-    signal,
-    pids: null,
-    onInterval() {},
-  });
+  const outcome = await runRound(
+    { ...plan, servers, root: tree.path },
+    { signal, pids: null, onInterval() {} },
+  );
   const after = await readCounts();
 
   const { operations } = buildResult(outcome, []);

@@ -55,9 +55,10 @@ describe("a result", () => {
   });
 
   test("counts silence only if all workers are silent", () => {
-    const ends = [{ silences: [1000, 1030], writeSilences: [1000, 1040], writeWaits: [990, 1040] }, {
-      silences: [990, 1010, 1025, 1200],
-    }];
+    const ends = [
+      { silences: [1000, 1030], writeSilences: [1000, 1040], writeWaits: [990, 1040] },
+      { silences: [990, 1010, 1025, 1200] },
+    ];
     expect(buildResult(outcomeOf(some, { ends }), [])).toMatchObject({
       longestSilenceMs: 10,
       longestWriteSilenceMs: 40,
@@ -183,10 +184,10 @@ describe("the line on what limited the run", () => {
 
 describe("the text", () => {
   test("has a row per operation and one for all, and names date, machine and each server", () => {
-    const servers = [{ server: "a:1", mode: "leader", version: "3.8.0" }, {
-      server: "b:2",
-      problem: "connection refused",
-    }];
+    const servers = [
+      { server: "a:1", mode: "leader", version: "3.8.0" },
+      { server: "b:2", problem: "connection refused" },
+    ];
     const shown = text(outcomeOf(some, { ends: [{ served: [110, 0] }] }), servers);
     expect(shown).toMatch(/^get +100 +1\.00 +1\.00 +1\.00 +1\.00 +1\.00 +-$/m);
     expect(shown).toMatch(/^all +110 .* NOAUTH 4$/m);
@@ -217,10 +218,11 @@ describe("the text", () => {
   });
 
   test("the histogram goes from the first to the last latency", () => {
-    const lines = drawHistogram([{ upToMs: 0.108, count: 2 }, { upToMs: 0.128, count: 1 }, {
-      upToMs: 0.609,
-      count: 1,
-    }], 60);
+    const lines = drawHistogram([
+      { upToMs: 0.108, count: 2 },
+      { upToMs: 0.128, count: 1 },
+      { upToMs: 0.609, count: 1 },
+    ], 60);
     expect(lines.map((line) => line.replace(/ +[█▏▎▍▌▋▊▉]* +(?=[\d.]+%)/, " ").trim())).toEqual([
       "<= 128 µs 75.0%",
       "<= 256 µs 0.000%",

@@ -43,9 +43,10 @@ test("a rate that is too high shows the rate that was reached, and each request 
 });
 
 test("the requests of a server that hangs wait for it, and do not go to the other one", async () => {
-  const { all, servers } = await runVirtualRound("get", { rate: 400, durationMs: 1000 }, [{}, {
-    hangsMs: [100, 700],
-  }]);
+  const { all, servers } = await runVirtualRound("get", { rate: 400, durationMs: 1000 }, [
+    {},
+    { hangsMs: [100, 700] },
+  ]);
   expect(servers.map(({ count }) => count)).toEqual([200, 200]);
   expect(all.p90Ms).toBeGreaterThan(400);
 });

@@ -30,10 +30,13 @@ slowTest.each<Noise>([{}, { drift: 0.03 }, { drift: 0.1 }, { drift: 0.25 }, { sc
   },
 );
 
-slowTest.each<[number, Way]>([[2, "against"], [2, "list"], [3, "short list"], [5, "list"], [
-  12,
-  "short list",
-]])(
+slowTest.each<[number, Way]>([
+  [2, "against"],
+  [2, "list"],
+  [3, "short list"],
+  [5, "list"],
+  [12, "short list"],
+])(
   "also %d equal variants (%s), while other work comes and goes",
   (count, way) => {
     for (const noise of [{ drift: 0.03, hogTicks: 15 }, { drift: 0.1, hogTicks: 50 }]) {

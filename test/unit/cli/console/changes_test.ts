@@ -87,9 +87,8 @@ test("a deleted subtree is listed once", () => {
   const gone = new Map(
     ["/a/b/c", "/a/b", "/x", "/a/b/d"].map((path, atMs) => [path, { path, atMs, below: 0 }]),
   );
-  expect(groupBySubtree(gone)).toEqual([{ path: "/a/b", atMs: 1, below: 2 }, {
-    path: "/x",
-    atMs: 2,
-    below: 0,
-  }]);
+  expect(groupBySubtree(gone)).toEqual([
+    { path: "/a/b", atMs: 1, below: 2 },
+    { path: "/x", atMs: 2, below: 0 },
+  ]);
 });

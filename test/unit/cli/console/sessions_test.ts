@@ -22,8 +22,7 @@ test("the reply to cons tells the client of a session, and its timeout", () => {
 });
 
 describe("the reply to dump tells how long a session lives", () => {
-  const reply = (zone: string, hour: string) =>
-    `SessionTracker dump:
+  const reply = (zone: string, hour: string) => `SessionTracker dump:
 Session Sets (2)/(2):
 1 expire at Mon Dec 21 ${hour}:01:07 ${zone} 2026:
 	0x10000a

@@ -28,11 +28,10 @@ describe("events", () => {
 
   test("show the log of a server without control characters", () => {
     const reason = "ended with code 1: \x1b[2Jboo";
-    const [line] = formatEventLines({ event: "server", server: view(1, "down", { reason }) }, {
-      wallMs,
-      hints: () => [],
-      paint: colored,
-    });
+    const [line] = formatEventLines(
+      { event: "server", server: view(1, "down", { reason }) },
+      { wallMs, hints: () => [], paint: colored },
+    );
     expect(line).toEndWith("ended with code 1: \\x1b[2Jboo");
   });
 

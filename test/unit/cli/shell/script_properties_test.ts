@@ -98,10 +98,11 @@ describe("whatever a value holds", () => {
   test("a path with it names that very znode, or is refused", () => {
     forSeeds((chance) => {
       const v = textOf(chance, [..."./a ", "..", "../", ""]);
-      const [line, meant] = chance.pick([["deleteall /app/$v", `/app/${v}`], [
-        "deleteall x/$v",
-        `/here/x/${v}`,
-      ], ["deleteall ./$v", `/here/${v}`]]);
+      const [line, meant] = chance.pick([
+        ["deleteall /app/$v", `/app/${v}`],
+        ["deleteall x/$v", `/here/x/${v}`],
+        ["deleteall ./$v", `/here/${v}`],
+      ]);
       const result = read(line, { v }, "/here")!;
       if ("call" in result) expect(result.call.operands.map(({ text }) => text)).toEqual([meant]);
       if (/^[a ]*a[a ]*$/.test(v)) expect(result).toHaveProperty("call");

@@ -418,9 +418,10 @@ describe("two trusted authorities with the same name", () => {
   });
 
   test("are named as the cause when a certificate without one is refused", async () => {
-    expect(await ask("")).toEqual([["", "hello"], [
-      expect.stringContaining(`failure. The likely cause: ${cause}`),
-    ]]);
+    expect(await ask("")).toEqual([
+      ["", "hello"],
+      [expect.stringContaining(`failure. The likely cause: ${cause}`)],
+    ]);
   });
 
   test("are not named for another error, nor by a server that trusts only one", () => {

@@ -110,9 +110,10 @@ test.each<[string, Stores]>([
   }],
   ["the name of an RSA-PSS signer with another key", {
     keyStore: [
-      makeServerCertificate({ ...rsaRoot, keys: generateKeyPairSync("rsa", { modulusLength: 1024 }) }, {
-        saltLength: 20,
-      }),
+      makeServerCertificate(
+        { ...rsaRoot, keys: generateKeyPairSync("rsa", { modulusLength: 1024 }) },
+        { saltLength: 20 },
+      ),
     ],
     trustStore: [rsaRoot],
   }],

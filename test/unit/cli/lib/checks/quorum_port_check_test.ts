@@ -12,14 +12,18 @@ const [open, alsoOpen] = listeners.map((listener) => (listener.address() as Addr
 const closed = await freePort(), alsoClosed = await freePort();
 
 async function seen(quorumPort: number, electionPort: number, version: string, mode = "follower") {
-  const findings = await checkQuorumPorts([{ host: "127.0.0.1", port: 1 }], [{
-    server: "zk1:2181",
-    isServing: true,
-    refused: [],
-    report: { version, mode } as ServerReport,
-    conf: new Map([["serverId", "1"]]),
-    members: [`server.1=0.0.0.0:${quorumPort}:${electionPort}:participant`],
-  }], 5_000);
+  const findings = await checkQuorumPorts(
+    [{ host: "127.0.0.1", port: 1 }],
+    [{
+      server: "zk1:2181",
+      isServing: true,
+      refused: [],
+      report: { version, mode } as ServerReport,
+      conf: new Map([["serverId", "1"]]),
+      members: [`server.1=0.0.0.0:${quorumPort}:${electionPort}:participant`],
+    }],
+    5_000,
+  );
   return findings.map(({ where, seen }) => `${where}: ${seen}`);
 }
 

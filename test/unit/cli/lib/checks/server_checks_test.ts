@@ -95,10 +95,11 @@ test("clients that sit on some servers only are noted, with the command that spr
 test("servers with the same maxTreeBytes share one finding about it", () => {
   const sized = (id: number, limit: number) =>
     well(id, {
-      figures: new Map([["tree_bytes", "80000"], ["max_tree_bytes", `${limit}`], [
-        "tree_full_refused_writes",
-        "0",
-      ]]),
+      figures: new Map([
+        ["tree_bytes", "80000"],
+        ["max_tree_bytes", `${limit}`],
+        ["tree_full_refused_writes", "0"],
+      ]),
     });
   const found = (...limits: number[]) =>
     checkServers(limits.map((limit, at) => sized(at + 1, limit))).map(({ severity, where }) =>
@@ -250,10 +251,12 @@ describe("several servers", () => {
   });
 
   test("of which one has workers that differ get a finding that names those", () => {
-    const workers = counting(2, ["digest_differs", "1"], ["digest_differs_worker_1", "1"], [
-      "digest_differs_worker_3",
-      "1",
-    ]);
+    const workers = counting(
+      2,
+      ["digest_differs", "1"],
+      ["digest_differs_worker_1", "1"],
+      ["digest_differs_worker_3", "1"],
+    );
     expect(seen(well(1), well(2, workers))).toEqual([
       expect.stringMatching(/^zk2:2181: the tree of worker 1 and worker 3 differs from the digest/),
     ]);
@@ -378,9 +381,10 @@ describe("a standalone server", () => {
 
   test("is a note beside a complete ensemble, and an error if the leader misses a voter", () => {
     const others = [serving(2, "follower"), serving(3, "standalone")];
-    expect([found(leader(2), ...others), found(leader(1), ...others)]).toEqual([["note zk3:2181"], [
-      "error zk3:2181",
-    ]]);
+    expect([found(leader(2), ...others), found(leader(1), ...others)]).toEqual([
+      ["note zk3:2181"],
+      ["error zk3:2181"],
+    ]);
   });
 
   test.each(["observer", "read-only"])("is not mistaken for a mirror in the mode %s", (mode) => {

@@ -33,10 +33,12 @@ test.each([
   expect(readInstalledAddresses(file, false)?.all).toBe(hosts);
 });
 
-test.each([["2\n", "127.0.0.1:2192"], ['"2"\n', "127.0.0.1:2192"], ["2\nold: 1\n", "127.0.0.1:2192"], [
-  "two",
-  undefined,
-]])("myid is read as the server reads it: %j", (myid, own) => {
+test.each([
+  ["2\n", "127.0.0.1:2192"],
+  ['"2"\n', "127.0.0.1:2192"],
+  ["2\nold: 1\n", "127.0.0.1:2192"],
+  ["two", undefined],
+])("myid is read as the server reads it: %j", (myid, own) => {
   const file = join(directory, "zoo.cfg");
   writeFileSync(file, `dataDir=${directory}\nserver.1=zk1:2888:3888;2191\nserver.2=zk2:2888:3888;2192\n`);
   writeFileSync(join(directory, "myid"), myid);

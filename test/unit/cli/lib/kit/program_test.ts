@@ -159,9 +159,13 @@ describe("zoon", () => {
 
   test("without a command, with too many words or a wrong choice, is wrong usage", async () => {
     for (
-      const words of [[], ["server", "a", "b"], ["server", "--log-level", "loud"], ["server", "--id"], [
-        "completion",
-      ]]
+      const words of [
+        [],
+        ["server", "a", "b"],
+        ["server", "--log-level", "loud"],
+        ["server", "--id"],
+        ["completion"],
+      ]
     ) {
       const { err, exitCode } = await run(commands(), words);
       expect(err).not.toBe("");
@@ -177,9 +181,10 @@ describe("a command that fails", () => {
     });
 
   test("tells its message and gives its exit code", async () => {
-    const { err, exitCode } = await run([failing(new CliError(ExitCode.failed, "the port is busy"))], [
-      "fail",
-    ]);
+    const { err, exitCode } = await run(
+      [failing(new CliError(ExitCode.failed, "the port is busy"))],
+      ["fail"],
+    );
     expect(err).toBe("the port is busy\n");
     expect(exitCode).toBe(1);
   });

@@ -42,10 +42,11 @@ describe("formatTableLines()", () => {
   test("styles apply to the text, not to the padding", () => {
     const paint = (style: Style, text: string) => `<${style}>${text}</>`;
     expect(
-      formatTableLines([{ title: "a", right: true }, { title: "b" }], [["1", { text: "x", style: "red" }], [
-        "22",
-        "yy",
-      ]], { paint }),
+      formatTableLines(
+        [{ title: "a", right: true }, { title: "b" }],
+        [["1", { text: "x", style: "red" }], ["22", "yy"]],
+        { paint },
+      ),
     ).toEqual([" <dim>a</>  <dim>b</>", " 1  <red>x</>", "22  yy"]);
   });
 

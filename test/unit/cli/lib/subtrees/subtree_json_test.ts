@@ -9,10 +9,12 @@ const fileWith = (znode: string) =>
   Buffer.from(`{"format": "zoon subtree", "version": 1, "path": "/a",\n"znode":\n${znode}\n}`);
 
 test("names that objects have by themselves, and the kinds of znodes, come back from an export", () => {
-  const nodes = ([["", "persistent"], ["/__proto__", "container"], ["/constructor", { ttlMs: 5 }], [
-    "/__proto__/x",
-    "persistent",
-  ]] as const)
+  const nodes = ([
+    ["", "persistent"],
+    ["/__proto__", "container"],
+    ["/constructor", { ttlMs: 5 }],
+    ["/__proto__/x", "persistent"],
+  ] as const)
     .map(([relativePath, kind]) => ({
       relativePath,
       data: Uint8Array.of(0xef, 0xbb, 0xbf),
