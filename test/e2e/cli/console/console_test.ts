@@ -883,12 +883,12 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await zk.delete("/gone/below");
     await zk.delete("/gone");
     await using browser = await Browser.open(chromium!, { width: 1000, height: 700 });
-    await browser.goTo(page.url);
-    await browser.untilText("may write");
+    await browser.goTo(`${page.url}/#/never`);
+    await browser.untilText("Restore it and its subtree …");
     // The click comes as soon as the button is there, before the page has run its effects.
     await browser.evaluate(`new MutationObserver((_, observer) => {
       const button = document.querySelector(".empty button");
-      if (button?.textContent !== "Restore it and its subtree …") return;
+      if (button === null || document.querySelector("article h1").textContent !== "/gone") return;
       observer.disconnect();
       button.click();
     }).observe(document, { childList: true, subtree: true }); location.hash = "/gone"`);
