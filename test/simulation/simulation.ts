@@ -250,13 +250,20 @@ function undecided(ensemble: SimEnsemble, faults: Faults): SimServer[] {
  */
 function beforeLostHistory(ensemble: SimEnsemble): SimServer[] {
   const dataOf = (server: SimServer) => readImage(imageOf(server)).data;
-  const leader = ensemble.leader();
+  const leader = ensemble.leader() ?? findOnlyPossibleLeader(ensemble);
   const gap = leader && dataOf(leader).history.findLast(({ isGap }) => isGap);
   if (gap === undefined) return [];
   return ensemble.servers.filter((server) => !server.isServing).filter((server) => {
     const { committed } = dataOf(server);
     return committed > 0 && epochOf(committed) < gap.epoch;
   });
+}
+
+/** @returns The voter with the newest data, if the other voters that have data are no quorum. */
+function findOnlyPossibleLeader(ensemble: SimEnsemble): SimServer | undefined {
+  const [newest, ...others] = votersOf(ensemble.membership).map(({ id }) => ensemble.server(id))
+    .filter(({ zxid }) => zxid > 0).sort((one, other) => other.zxid - one.zxid);
+  return ensemble.isQuorum(new Set(others.map(({ id }) => id))) ? undefined : newest;
 }
 
 function isHopeless(ensemble: SimEnsemble): boolean {
