@@ -26,6 +26,14 @@ describe("EpochHasHistory", () => {
     const written = judged().log(2, z(1, 1)).durable(2, z(1, 1)).trace(2, { kind: "currentEpoch", epoch: 2 });
     expect(written.failures).toEqual([]);
   });
+
+  test("knows that a leader's snapshot replaces the txns of the log", () => {
+    const written = judged().log(3, z(1, 2)).durable(3, z(1, 2))
+      .trace(3, { kind: "load", zxid: z(1, 1), from: "leader", digest: 0n }).durable(3, z(1, 1))
+      .trace(3, { kind: "state", state: "LEADING" }).trace(3, { kind: "currentEpoch", epoch: 3 })
+      .log(2, z(1, 1)).durable(2, z(1, 1)).trace(2, { kind: "currentEpoch", epoch: 3 });
+    expect(written.failures).toEqual([]);
+  });
 });
 
 describe("EpochAckedOnce", () => {

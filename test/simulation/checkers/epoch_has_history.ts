@@ -42,8 +42,6 @@ export class EpochHasHistory implements Checker {
         this.#states.set(server, event.state);
         return;
       case "load":
-        if (event.from === "disk") this.#logged.set(server, event.zxid);
-        return;
       case "log":
         this.#logged.set(server, event.zxid);
         return;
