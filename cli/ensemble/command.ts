@@ -116,6 +116,8 @@ const flagRows = {
   "for-tests": {},
   // For `zoon bench --network-delay`: added to each round trip between the servers.
   "peer-delay-ms": { value: { name: "n", kind: "number", read: Number } },
+  // For `zoon bench --servers 3+2`: the number of voters in each site. There is no delay within a site.
+  sites: { value: { name: "sizes", kind: "text", read: (list: string) => list.split(",").map(Number) } },
 } satisfies FlagRows;
 
 export type EnsembleFlags = FlagValues<typeof flagRows>;

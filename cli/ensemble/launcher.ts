@@ -39,7 +39,8 @@ export interface LauncherOptions {
   readonly dataDir: string;
   /** The command that starts this program. */
   readonly command: readonly string[];
-  readonly serverFlags?: readonly string[];
+  /** @returns More flags of `zoon server`. */
+  listServerFlags?(server: PlannedServer): string[];
   readonly display: Display;
   /** If true, only the command `status` polls the servers, and `start` does not wait until one serves. */
   readonly pollsOnRequest?: boolean;
@@ -65,12 +66,12 @@ export class Launcher {
 
   constructor(options: LauncherOptions) {
     this.#options = options;
-    const { layout, dataDir, command, serverFlags = [] } = options;
+    const { layout, dataDir, command } = options;
     const servers = layout.servers.map((plan) =>
       new ServerProcess(
         plan,
         serverPaths(dataDir, plan.id),
-        { command, flags: serverFlags },
+        { command, flags: options.listServerFlags?.(plan) ?? [] },
         {
           onStart: () => options.writeMissingFiles(plan),
           onReady: () => this.#monitor.checkNow(plan.id),

@@ -32,7 +32,7 @@ import {
 } from "../lib/local_ensemble/ensemble_directory.ts";
 import { buildTlsSettings, ensureCertificates, readCertificateSettings } from "./ensemble_certificates.ts";
 import { Launcher } from "./launcher.ts";
-import { computeConsolePort, hasDefaultPorts, type Layout } from "../lib/local_ensemble/layout.ts";
+import { computeConsolePort, findSite, hasDefaultPorts, type Layout } from "../lib/local_ensemble/layout.ts";
 import { readLayout } from "../lib/local_ensemble/read_layout.ts";
 import { newServerZooCfg } from "../lib/local_ensemble/server_zoo_cfg.ts";
 import { stopOrphanedServers } from "./leftovers.ts";
@@ -96,7 +96,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     dataDir,
     display,
     command: getOwnCommand(),
-    serverFlags: flags.peerDelayMs ? [`--peer-delay-ms=${flags.peerDelayMs}`] : [],
+    listServerFlags: ({ id }) => listDelayFlags(flags, layout, id),
     writeMissingFiles: (server) =>
       writeMissingFiles(dataDir, server, (data) => newServerZooCfg(layout, server, data, settings)),
   });
@@ -135,6 +135,14 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   lock.release();
   await output.drain();
   process.exit(end === "stopped" && !hasOutputFailed() ? ExitCode.done : ExitCode.failed);
+}
+
+/** @returns The flags that put a server at a distance from the others, or from those in other sites. */
+function listDelayFlags({ peerDelayMs, sites }: EnsembleFlags, { servers }: Layout, id: number): string[] {
+  if (!peerDelayMs) return [];
+  const ports = sites && servers.filter((other) => findSite(sites, other.id) === findSite(sites, id))
+    .flatMap(({ quorumPort, electionPort }) => [quorumPort, electionPort]);
+  return [`--peer-delay-ms=${peerDelayMs}`, ...ports ? [`--site-ports=${ports}`] : []];
 }
 
 /**

@@ -5,6 +5,7 @@ import { prepareKerberos } from "./kerberos/kerberos_setup.ts";
 import { createMachineEnvironment } from "./machine.ts";
 import { ExpiryWarnings } from "./tls/expiry_warnings.ts";
 import type { WorkersOptions } from "./workers/start_with_workers.ts";
+import type { PeerDistance } from "./faults/peer_distance.ts";
 
 export type { RunningServer } from "../server/server.ts";
 
@@ -17,8 +18,8 @@ export interface ServeOptions extends Pick<ServerEnvironment, "stopAsked" | "onR
   readonly workers?: WorkersOptions;
   /** True in a local ensemble: commands on stdin can then partition the server, or slow its disk. */
   readonly takesFaults?: boolean;
-  /** With `takesFaults`: added to each round trip to another server. */
-  readonly networkDelayMs?: number;
+  /** With `takesFaults`: delays the connections to other servers. */
+  readonly distance?: PeerDistance;
 }
 
 /**
@@ -30,7 +31,7 @@ export interface ServeOptions extends Pick<ServerEnvironment, "stopAsked" | "onR
 export async function serve(
   config: ServerConfig,
   logger: Logger,
-  { workers, takesFaults, networkDelayMs, stopAsked, onRole }: ServeOptions = {},
+  { workers, takesFaults, distance, stopAsked, onRole }: ServeOptions = {},
 ): Promise<RunningServer> {
   const certificates = makeExpiryWarnings(config, logger);
   const { tls, ensemble, http: ports } = config;
@@ -49,7 +50,7 @@ export async function serve(
     new (await import("./network/http_ports.ts")).HttpPorts(ports, logger, certificates);
   const healthy: ServerEnvironment = { ...here, peerNetwork: peers, certificates, stopAsked, onRole };
   const world = takesFaults
-    ? (await import("./faults/fault_orders.ts")).withFaultInjection(healthy, networkDelayMs)
+    ? (await import("./faults/fault_orders.ts")).withFaultInjection(healthy, distance)
     : healthy;
   const server = workers === undefined
     ? await startServer(config, world)

@@ -32,6 +32,17 @@ export function planLayout(
   return { basePort, servers };
 }
 
+/**
+ * Each site takes the next ids, and the last site also has the observers.
+ *
+ * @param sites The number of voters in each site.
+ * @returns The site of a server, counted from 1.
+ */
+export function findSite(sites: readonly number[], id: number): number {
+  let lastId = 0;
+  return sites.findIndex((voters) => id <= (lastId += voters)) + 1 || sites.length;
+}
+
 /** @returns The same servers with another base port. */
 export function withBasePort(layout: Layout, basePort: number): Layout {
   const servers = layout.servers.map((server, index) => ({

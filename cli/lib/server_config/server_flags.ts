@@ -88,6 +88,9 @@ export const serverFlagRows = {
   // For local ensembles: accept commands on stdin that isolate the server or slow its disk.
   "faults-by-stdin": {},
   "peer-delay-ms": { value: { name: "n", kind: "number", read: Number } },
+  "site-ports": {
+    value: { name: "ports", kind: "text", read: (list: string) => list.split(",").map(Number) },
+  },
   // zkServer.sh passes it, for watchdogs that search the list of processes.
   "main-class": { value: text("name") },
 } satisfies Record<string, FlagRow & { key?: string }>;

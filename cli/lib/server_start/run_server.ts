@@ -74,7 +74,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     server = await serve(config, logger, {
       workers,
       takesFaults: flags.faultsByStdin,
-      networkDelayMs: flags.peerDelayMs,
+      distance: { roundTripMs: flags.peerDelayMs, sitePorts: flags.sitePorts },
       stopAsked: stopStart.signal,
       onRole: (mode) => service.onRole(mode),
     });

@@ -17,24 +17,21 @@ import type {
   TlsUse,
 } from "../../base/network.ts";
 import { sleepExactly } from "./delay_line.ts";
-import { DelayedSocket } from "./delayed_socket.ts";
+import { delayAccepted, delayDialled, findRoundTripMs, type PeerDistance } from "./peer_distance.ts";
 
 /** The network to the other servers, with a switch that simulates a partition. */
 export class CuttableNetwork implements Network {
   readonly #network: Network;
-  readonly #roundTripMs: number;
+  readonly #distance: PeerDistance;
   readonly #links = new Set<Link>();
   /** Called when the partition heals. */
   readonly #dialling: (() => void)[] = [];
   #isCut = false;
 
-  /**
-   * @param network The real network.
-   * @param roundTripMs Added to each round trip. The other servers must add the same.
-   */
-  constructor(network: Network, roundTripMs = 0) {
+  /** @param network The real network. */
+  constructor(network: Network, distance: PeerDistance = {}) {
     this.#network = network;
-    this.#roundTripMs = roundTripMs;
+    this.#distance = distance;
   }
 
   get handshakes(): HandshakeCounts | undefined {
@@ -65,7 +62,7 @@ export class CuttableNetwork implements Network {
     return this.#network.listen(
       host,
       port,
-      this.#delay((socket) => this.#createLink(socket, accept)),
+      delayAccepted(this.#distance, (socket) => this.#createLink(socket, accept)),
       sharing,
       tls,
     );
@@ -82,7 +79,8 @@ export class CuttableNetwork implements Network {
     open: (socket: Socket) => SocketEvents,
   ): Promise<Socket> {
     // TCP's handshake takes a round trip.
-    if (this.#roundTripMs > 0) await sleepExactly(this.#roundTripMs);
+    const roundTripMs = findRoundTripMs(this.#distance, port);
+    if (roundTripMs > 0) await sleepExactly(roundTripMs);
     const leftMs = this.#isCut ? await this.#waitForHeal(timeoutMs) : timeoutMs;
     if (leftMs <= 0) throw new Error(`Cannot connect to ${host}:${port}: cut off from the other servers`);
     let link: Link | undefined;
@@ -90,7 +88,7 @@ export class CuttableNetwork implements Network {
       host,
       port,
       leftMs,
-      this.#delay((socket) => link = this.#createLink(socket, open)),
+      delayDialled(this.#distance, port, (socket) => link = this.#createLink(socket, open)),
     );
     return link!;
   }
@@ -103,12 +101,6 @@ export class CuttableNetwork implements Network {
       setTimeout(done, Math.max(0, timeoutMs));
     });
     return this.#isCut ? 0 : timeoutMs - (performance.now() - startMs);
-  }
-
-  #delay(open: (socket: Socket) => SocketEvents): (socket: Socket) => SocketEvents {
-    return this.#roundTripMs === 0
-      ? open
-      : (socket) => new DelayedSocket(socket, this.#roundTripMs / 2, open);
   }
 
   #createLink(socket: Socket, open: (socket: Socket) => SocketEvents): Link {

@@ -13,8 +13,8 @@ export class DelayedSocket implements Socket, SocketEvents {
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly certificate?: PeerCertificate;
+  protected delayMs: number;
   readonly #socket: Socket;
-  readonly #delayMs: number;
   readonly #line = new DelayLine(() => !this.#isPaused || this.#hasLeft);
   readonly #events: SocketEvents;
   #heldBytes = 0;
@@ -25,7 +25,7 @@ export class DelayedSocket implements Socket, SocketEvents {
 
   constructor(socket: Socket, delayMs: number, open: (socket: Socket) => SocketEvents) {
     this.#socket = socket;
-    this.#delayMs = delayMs;
+    this.delayMs = delayMs;
     this.remoteAddress = socket.remoteAddress;
     this.remotePort = socket.remotePort;
     this.certificate = socket.certificate;
@@ -63,7 +63,7 @@ export class DelayedSocket implements Socket, SocketEvents {
     const copy = new Uint8Array(bytes);
     this.#heldBytes += copy.length;
     this.#updateReading();
-    this.#line.add(this.#delayMs, () => {
+    this.#line.add(this.delayMs, () => {
       this.#heldBytes -= copy.length;
       if (this.#hasLeft) return;
       this.#updateReading();
@@ -77,7 +77,7 @@ export class DelayedSocket implements Socket, SocketEvents {
 
   onClose(error: Error | null): void {
     if (this.#hasLeft) this.#events.onClose(error);
-    else this.#line.add(this.#delayMs, () => this.#events.onClose(error));
+    else this.#line.add(this.delayMs, () => this.#events.onClose(error));
   }
 
   #leave(how: "end" | "destroy"): void {

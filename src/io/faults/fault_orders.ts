@@ -7,13 +7,11 @@ import { createInterface } from "node:readline";
 import type { ServerEnvironment } from "../../server/environment.ts";
 import { CuttableNetwork } from "./cuttable_network.ts";
 import { watchParentPipe } from "../process/parent_process.ts";
+import type { PeerDistance } from "./peer_distance.ts";
 import { FsyncDelay } from "./slow_disk.ts";
 
-/**
- * @param networkDelayMs Added to each round trip to another server.
- * @returns The same environment, with a disk and a peer network whose faults are controlled by stdin.
- */
-export function withFaultInjection(world: ServerEnvironment, networkDelayMs = 0): ServerEnvironment {
+/** @returns The same environment, with a disk and a peer network whose faults are controlled by stdin. */
+export function withFaultInjection(world: ServerEnvironment, distance?: PeerDistance): ServerEnvironment {
   const delay = new FsyncDelay();
   let peers: CuttableNetwork | undefined;
   let isCut = false;
@@ -29,7 +27,7 @@ export function withFaultInjection(world: ServerEnvironment, networkDelayMs = 0)
     ...world,
     disk: delay.wrapDiskWithDelay(world.disk),
     peerNetwork: (memberHosts) => {
-      peers = new CuttableNetwork(world.peerNetwork?.(memberHosts) ?? world.network, networkDelayMs);
+      peers = new CuttableNetwork(world.peerNetwork?.(memberHosts) ?? world.network, distance);
       peers.setCut(isCut);
       return peers;
     },

@@ -12,9 +12,10 @@ export function readSystemFile(path: string, encoding: "utf8" | "latin1" = "utf8
 /**
  * @returns The fields of /proc/PID/stat after the process's name: state, parent, group, session and so on.
  *   None if there is no such file.
+ * @param thread Gives the fields of this thread alone. The main thread has the id of its process.
  */
-export function readProcessStat(pid: number): string[] {
-  const stat = readSystemFile(`/proc/${pid}/stat`);
+export function readProcessStat(pid: number, thread?: number): string[] {
+  const stat = readSystemFile(`/proc/${pid}${thread === undefined ? "" : `/task/${thread}`}/stat`);
   // Skip the command name, which is in parentheses and may contain any character.
   return stat === "" ? [] : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }

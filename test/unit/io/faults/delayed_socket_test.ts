@@ -1,8 +1,14 @@
 /** The delay of `zoon bench --network-delay`, in virtual time. */
 import { afterEach, beforeEach, expect, mock, spyOn, test } from "bun:test";
-import type { Network, Socket, SocketEvents } from "../../../../src/base/network.ts";
+import {
+  ignoringEvents,
+  type Network,
+  type Socket,
+  type SocketEvents,
+} from "../../../../src/base/network.ts";
 import { CuttableNetwork } from "../../../../src/io/faults/cuttable_network.ts";
 import { windowBytes } from "../../../../src/io/faults/delayed_socket.ts";
+import { delayAccepted, delayDialled } from "../../../../src/io/faults/peer_distance.ts";
 
 let nowMs: number;
 let sleepers: { readonly dueMs: number; wake(): void }[];
@@ -27,7 +33,7 @@ async function advanceTo(endMs: number): Promise<void> {
 }
 
 /** Dials a connection. `calls` has what the real socket is told, and what its owner hears, with the time. */
-async function dial(roundTripMs: number) {
+async function dial(roundTripMs: number, sitePorts?: number[]) {
   const calls: string[] = [];
   const record = (name: string) => (calls.push(`${name} ${nowMs}`), 0);
   const real = Object.fromEntries(
@@ -36,7 +42,7 @@ async function dial(roundTripMs: number) {
   let wire!: SocketEvents;
   const dial = (_host: string, _port: number, _ms: number, open: (real: object) => SocketEvents) =>
     wire = open(real);
-  const network = new CuttableNetwork({ dial } as unknown as Network, roundTripMs);
+  const network = new CuttableNetwork({ dial } as unknown as Network, { roundTripMs, sitePorts });
   const dialled = network.dial("", 1, 1000, () => {
     record("open");
     return { onData: (bytes) => record(`byte${bytes[0]}`), onDrain() {}, onClose: () => record("close") };
@@ -105,3 +111,32 @@ test("a cut also holds back the bytes that are on their way", async () => {
   await advanceTo(6);
   expect(calls).toEqual(["open 2", "pause 2", "resume 5", "byte1 5"]);
 });
+
+test.each([
+  ["within a site has no delay", [1], ["write 0", "open 0", "byte7 2"]],
+  ["to another site has the delay", [2], ["write 2", "open 2", "byte7 3"]],
+])("a connection that is dialled %s", async (_title, sitePorts, expected) => {
+  const { calls, wire } = await dial(2, sitePorts);
+  wire.onData(Uint8Array.of(7));
+  await advanceTo(4);
+  expect(calls).toEqual(expected);
+});
+
+test.each([[1, 0], [2, 1]])(
+  "a server that accepts uses the delay of the dial to port %d",
+  async (port, ms) => {
+    const distance = { roundTripMs: 2, sitePorts: [1] };
+    const sent: number[] = [];
+    const socket = { write: (bytes: Uint8Array) => sent.push(...bytes) } as unknown as Socket;
+    delayDialled(distance, port, () => ignoringEvents)(socket);
+    const received: string[] = [];
+    const owner = { ...ignoringEvents, onData: (bytes: Uint8Array) => received.push(`${bytes} at ${nowMs}`) };
+    // The first byte may arrive alone, or with the owner's bytes.
+    for (const packets of [[[...sent, 0, 1]], [sent, [0, 1]]]) {
+      const wire = delayAccepted(distance, () => owner)(socket);
+      for (const packet of packets) wire.onData(Uint8Array.from(packet));
+    }
+    await advanceTo(2);
+    expect(received).toEqual([`0,1 at ${ms}`, `0,1 at ${ms}`]);
+  },
+);
