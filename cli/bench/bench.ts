@@ -131,7 +131,7 @@ export class Bench {
     const tree = new BenchTree((first ?? this.target).hosts, load, this.#written);
     this.#live.beginStep("preparing");
     try {
-      await tree.create();
+      await tree.create(this.#interruption.signal);
       this.#trees.add(tree);
       if (first === undefined) {
         if (servers.length > 1 && !this.target.temporary) {

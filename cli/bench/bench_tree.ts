@@ -2,13 +2,20 @@
  * Creates the znodes that a load needs below a parent of its own, and deletes that parent with everything
  * below it.
  */
-import { NoNodeError } from "../../mod.ts";
+import {
+  ConnectionLossError,
+  NodeExistsError,
+  NoNodeError,
+  SessionExpiredError,
+  type ZooKeeper,
+} from "../../mod.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
 import { getInnerDetails, ZkError } from "../../src/client/errors.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
-import { failure } from "../lib/kit/errors.ts";
+import { CliError, failure } from "../lib/kit/errors.ts";
+import { readConnectionString } from "../lib/connect/server_addresses.ts";
 import { beginSession, connectTimeoutMs, openSession } from "../lib/connect/session.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
@@ -24,6 +31,8 @@ import { checkDataSize, chooseMaxWritesInFlight } from "../lib/connect/large_req
 
 /** Maximum attempts to delete the parent znode. Requests of broken connections may still add children. */
 const removalsMax = 5;
+/** Preparation is abandoned after this many lost connections in a row, without a znode between them. */
+const lossesMax = 5;
 const removalMaxMs = 120_000;
 /** Deletion is abandoned if no server has granted a session for this long. */
 const absenceMaxMs = 5_000;
@@ -52,11 +61,11 @@ export class BenchTree {
    * Creates the parent.
    * @throws {CliError} There is no session, the chroot does not exist, or it is not permitted.
    */
-  async create(): Promise<void> {
-    await using client = await this.#open();
-    await createWithoutStat(client, this.path).catch((error: Error) => {
+  async create(signal: AbortSignal): Promise<void> {
+    await this.#repeatAfterLoss(signal, (_client, create) => create(this.path)).catch((error: Error) => {
+      if (error instanceof CliError) throw error;
       const reason = error instanceof NoNodeError
-        ? `the chroot ${client.chroot} does not exist`
+        ? `the chroot ${readConnectionString(this.hosts).chroot} does not exist`
         : error.message;
       throw failure(`cannot create a znode for the run on ${this.hosts}: ${reason}`);
     });
@@ -113,29 +122,65 @@ export class BenchTree {
     const operations = mix.map(({ operation }) => operation);
     const directories = listDirectories(this.path, operations, this.#load);
     const keys = [...Array(operations.some(needsKeys) ? keyCount : 0).keys()];
-    const random = seededRandom(seed);
-    const bytes = new Uint8Array(valueBytesMax).map(() => random.uint32());
-    const value = () =>
-      bytes.subarray(0, valueBytesMin + random.uint32() % (valueBytesMax - valueBytesMin + 1));
-    await using client = await this.#open();
-    let made = 0;
-    const create = async (path: string, data?: Uint8Array) => {
-      await createWithoutStat(client, path, data);
-      this.#written.add(bareBytes.create + path.length + (data?.length ?? 0));
-      onProgress(++made / (directories.length + keys.length));
-    };
     const dataBytes = valueBytesMax * Math.max(...operations.map((name) => getOperation(name).values));
+    // One flag for each key, then for each directory.
+    const isMade = new Uint8Array(keys.length + directories.length);
+    let made = 0;
     try {
-      await checkDataSize(client, null, dataBytes);
-      await forEachPipelined(directories, walkRequestsMax, signal, create);
-      const atOnce = chooseMaxWritesInFlight(valueBytesMax, walkRequestsMax);
-      await forEachPipelined(keys, atOnce, signal, (key) => create(keyPath(this.path, depth, key), value()));
+      await this.#repeatAfterLoss(signal, async (client, create) => {
+        // Each attempt gives a key the same value.
+        const random = seededRandom(seed);
+        const bytes = new Uint8Array(valueBytesMax).map(() => random.uint32());
+        const value = () =>
+          bytes.subarray(0, valueBytesMin + random.uint32() % (valueBytesMax - valueBytesMin + 1));
+        const createOnce = async (index: number, path: string, data?: Uint8Array) => {
+          if (isMade[index]) return;
+          await create(path, data);
+          isMade[index] = 1;
+          this.#written.add(bareBytes.create + path.length + (data?.length ?? 0));
+          onProgress(++made / isMade.length);
+        };
+        const createDirectory = (at: number) => createOnce(keys.length + at, directories[at]);
+        const createKey = (key: number) => createOnce(key, keyPath(this.path, depth, key), value());
+        await checkDataSize(client, null, dataBytes);
+        await forEachPipelined([...directories.keys()], walkRequestsMax, signal, createDirectory);
+        await forEachPipelined(
+          keys,
+          chooseMaxWritesInFlight(valueBytesMax, walkRequestsMax),
+          signal,
+          createKey,
+        );
+      });
     } catch (error) {
       const { message } = error as Error;
       const advice = error instanceof ZkError && getInnerDetails(error).mayBeTooLarge
         ? `. With --servers, add --set jute.maxbuffer=${2 * dataBytes}`
         : "";
       throw failure(`cannot prepare ${this.path} on ${this.hosts}: ${message}${advice}`);
+    }
+  }
+
+  /**
+   * Repeats work with a new session if its connection or session is lost. A lost create may have happened,
+   * and only this run writes here, so a repeated create accepts an existing znode.
+   */
+  async #repeatAfterLoss(
+    signal: AbortSignal,
+    work: (client: ZooKeeper, create: (path: string, data?: Uint8Array) => Promise<void>) => Promise<void>,
+  ): Promise<void> {
+    for (let losses = 0, isRepeat = false;; isRepeat = true) {
+      await using client = await this.#open();
+      try {
+        return await work(client, async (path, data) => {
+          await createWithoutStat(client, path, data).catch((error) => {
+            if (!isRepeat || !(error instanceof NodeExistsError)) throw error;
+          });
+          losses = 0;
+        });
+      } catch (error) {
+        const isLoss = error instanceof ConnectionLossError || error instanceof SessionExpiredError;
+        if (!isLoss || ++losses === lossesMax || signal.aborted) throw error;
+      }
     }
   }
 

@@ -40,7 +40,7 @@ test.each([...operationNames])("%s sends requests, succeeds, and is counted", as
   };
   const { signal } = new AbortController();
   const tree = new BenchTree(server.address, plan, new Written());
-  await tree.create();
+  await tree.create(signal);
   await tree.fill(signal, () => {});
 
   const before = await readCounts();
