@@ -1,6 +1,6 @@
 #!/usr/bin/env bun
 /** `npm run bench:growth`: how rates, latencies, CPU time and memory change while one thing grows. */
-import { readListValue } from "../cli/bench/report/names.ts";
+import { readListValue } from "../cli/bench/report/variant_names.ts";
 import type { JsonReport } from "../cli/bench/report/formats.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { fillTree, resultsOf, type Target } from "./load.ts";

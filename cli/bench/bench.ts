@@ -4,6 +4,7 @@ import { getProgramName } from "../lib/kit/self.ts";
 import { formatDuration } from "../lib/kit/text/quantities.ts";
 import { BenchTree } from "./bench_tree.ts";
 import type { Interruption } from "./interruption.ts";
+import type { LeaderPlacement } from "./leader_placement.ts";
 import { causesFsyncs } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { Written } from "./load/written.ts";
@@ -46,10 +47,13 @@ export class Bench {
   #otherTrees: readonly string[] = [];
   readonly #interruption: Interruption;
   readonly #live: LiveLine;
+  readonly #placement: LeaderPlacement | undefined;
   #pids: readonly number[] | null = null;
   #nextNumber = 0;
 
-  constructor(target: Target, interruption: Interruption, live: LiveLine) {
+  /** @param placement Only for servers in sites. */
+  constructor(target: Target, interruption: Interruption, live: LiveLine, placement?: LeaderPlacement) {
+    this.#placement = placement;
     this.target = target;
     this.#live = live;
     this.#interruption = interruption;
@@ -91,6 +95,7 @@ export class Bench {
     const root = chroot + (await this.prepare(load)).path;
     if (this.stopped) return undefined;
     this.#live.beginStep(label);
+    const listLeaders = await this.#placement?.place(this.#interruption.signal);
     const hasFsyncs = load.mix.some(({ operation }) => causesFsyncs(operation));
     const readFsyncMs = await watchFsyncs(servers.filter((_, at) => hasFsyncs && this.facts[at].syncMs));
     if (this.stopped) return undefined;
@@ -116,6 +121,8 @@ export class Bench {
       throw failure(`cannot benchmark ${hosts}: ${error.message}`);
     });
     seconds.end();
+    // A round with a ledger has faults, which may move the leader.
+    outcome.leaders = (await listLeaders?.() ?? []).slice(0, keepsLedger ? 1 : Infinity);
     this.#nextNumber = Math.max(this.#nextNumber, outcome.findMax(({ nextNumber }) => nextNumber));
     this.#written.txns += outcome.sum(({ written }) => written.txns);
     this.#written.bytes += outcome.sum(({ written }) => written.bytes);

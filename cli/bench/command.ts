@@ -11,7 +11,7 @@ Examples:
   $ zoon bench --goal 'p99<5ms'
   $ zoon bench --servers 1,3,5 --html size.html
   $ zoon bench --servers 3 --fsync-delay 0,2ms,10ms --rate 300
-  $ zoon bench --servers 3 --network-delay 0,2ms,30ms --mix lock
+  $ zoon bench --servers 3+2,2+3 --network-delay 30ms --mix set
   $ zoon bench --servers 3 --vary forceSync=yes,no --mix set --rate 300
   $ zoon bench --servers 3 --fault kill:leader@3s
   $ zoon bench --mix lock --connections 2,10,50
@@ -40,7 +40,7 @@ const loads = Object.keys(checkRates) as (keyof typeof checkRates)[];
 
 const checkFlagRows = {
   server: benchFlagRows.server,
-  servers: benchFlagRows.servers,
+  servers: { ...benchFlagRows.servers, about: "start a temporary ensemble of this size, and benchmark it" },
   load: {
     value: choice("size", loads),
     default: "s",

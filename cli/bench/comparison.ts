@@ -39,8 +39,10 @@ export interface Rounds {
 
 /** The measurements of one variant. `results` has one entry per round. */
 export interface Side extends SavedRun {
-  /** Name in sentences, such as `3 servers`. */
+  /** Name in words, which can follow "with": `3 servers`, or `fsyncs 2 ms slower`. */
   readonly name: string;
+  /** Name as the subject of a sentence, such as `servers with fsyncs 2 ms slower` (default: `name`). */
+  readonly subject?: string;
   /** Label in the table, such as `3`. */
   readonly label: string;
   /** The result of all rounds together. Tables, charts and sentences all show these figures. */
@@ -51,6 +53,10 @@ export interface Side extends SavedRun {
   readonly warmUpsMs?: readonly number[];
   /** The error that ended this variant's rounds. */
   readonly failure?: string;
+}
+
+export function getSubject({ name, subject = name }: Side): string {
+  return subject;
 }
 
 /** One figure of an operation, for the first variant (A) and another one (B). */
@@ -210,7 +216,7 @@ function comparePair(
   const shown = chooseHeadlineEstimate(selectDecisiveEstimates(estimates));
   const requests = pluralizeOperations(shown.operation === "all" ? names : [shown.operation]);
   const describe = isDifferent(shown) ? describeDifference : describeTie;
-  const text = describe(shown, sides.map(({ name }) => name), requests, adviseOnWarmUp(sides));
+  const text = describe(shown, sides, requests);
   const slower = toSlowdown(shown.ratio, shown.figure);
   return { comparison, verdict: { ...shown, isDifferent: isDifferent(shown), slower, text, estimates } };
 }
@@ -242,10 +248,11 @@ function selectDecisiveEstimates(estimates: readonly FigureEstimate[]): FigureEs
 /** Describes a difference. The variant with the larger figure is named first, so the ratio exceeds 1. */
 function describeDifference(
   { ratio, low, high, figure }: FigureEstimate,
-  [a, b]: string[],
+  sides: readonly Side[],
   requests: string,
 ) {
-  const [more, less] = ratio > 1 ? [b, a] : [a, b];
+  const sorted = ratio > 1 ? sides.toReversed() : sides;
+  const [more, less] = sorted.map(getSubject);
   const [factor, from, to] = ratio > 1 ? [ratio, low, high] : [1 / ratio, 1 / high, 1 / low];
   // A narrow interval needs a second decimal.
   const format = (value: number) => formatRatio(value, factor < 2 && to / from < 1.15 ? 1 : factor);
@@ -256,20 +263,21 @@ function describeDifference(
     p50Ms: `${appendVerb(more, "are", "is")} ${times} slower than ${less}, ` +
       `by the median latency of ${requests}.`,
     highestRate: `${appendVerb(more, "meet")} the goal at ${times} the rate of ${less}.`,
-    pauseMs: `With ${more}, the slowest request takes ${times} as long as with ${less}.`,
+    pauseMs: `With ${sorted[0].name}, the slowest request takes ${times} as long as with ${sorted[1].name}.`,
   }[figure];
 }
 
 function describeTie(
   estimate: FigureEstimate,
-  [a, b]: string[],
+  sides: readonly Side[],
   requests: string,
-  warmUpAdvice: string,
 ): string {
+  const [a, b] = sides.map(getSubject);
   const { low, high, figure, trend } = estimate;
   if (hasTrend(estimate)) {
     const [cold, other] = (trend.slope > 0) === isDurationFigure(figure) ? [a, b] : [b, a];
-    return `No verdict: ${cold} kept gaining on ${other} during the run, as a cold server does. ${warmUpAdvice}`;
+    return `No verdict: ${cold} kept gaining on ${other} during the run, as a cold server does. ` +
+      adviseOnWarmUp(sides);
   }
   if (high === Infinity) return `One round cannot tell ${b} from ${a}.`;
   const [slower, faster] = isDurationFigure(figure) ? [high, 1 / low] : [1 / low, high];

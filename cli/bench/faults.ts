@@ -7,7 +7,7 @@ import { writeErr } from "../lib/kit/output.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { awaitWithTimeout } from "../lib/kit/within.ts";
-import { askLauncher } from "../lib/local_ensemble/control_client.ts";
+import { askLauncher, fetchLocalServers } from "../lib/local_ensemble/control_client.ts";
 import type { ServerAction } from "../lib/local_ensemble/server_actions.ts";
 import { isLeading, isServing } from "../../src/local_ensemble/server_state.ts";
 import type { LocalServerView } from "../lib/local_ensemble/control_protocol.ts";
@@ -255,9 +255,7 @@ export class Faults {
   }
 
   async #fetchServers(): Promise<readonly LocalServerView[]> {
-    if (this.#local.dataDir === undefined) return [];
-    const reply = await askLauncher(this.#local.dataDir, { command: "status" });
-    return reply?.kind === "status" ? reply.servers : [];
+    return this.#local.dataDir === undefined ? [] : await fetchLocalServers(this.#local.dataDir);
   }
 
   async #sendAction(command: ServerAction, server: number, delayMs?: number): Promise<void> {

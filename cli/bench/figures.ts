@@ -47,6 +47,11 @@ export const latencyFigures = [
   defineLatency("maxMs", "max", (tally) => tally.maxMs),
 ];
 
+/** The latencies that are reported for each server and each site. */
+export const serverFigures = latencyFigures.filter((figure) =>
+  figure.name === "p50Ms" || figure.name === "p99Ms"
+);
+
 export const rateFigure: Figure<"opsPerSecond"> = {
   name: "opsPerSecond",
   csv: "ops_per_s",
@@ -80,6 +85,9 @@ export const roundFigures = [
 export type RequestFigures =
   & { readonly opsPerSecond: number }
   & Readonly<Record<typeof latencyFigures[number]["name"], number | null>>;
+type Percentiles = Readonly<Record<typeof serverFigures[number]["name"], number | null>>;
+/** The latencies of all requests at a server or site, and those of its reads and of its writes. */
+export type ServerFigures = Percentiles & Readonly<Record<"reads" | "writes", Percentiles>>;
 export type RoundFigures = Readonly<Partial<Record<typeof roundFigures[number]["name"], number>>>;
 
 /** @returns An object with a field for each figure, under its name in JSON. */

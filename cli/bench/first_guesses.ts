@@ -21,6 +21,7 @@ function guessFlag(word: string, hasServer: boolean): [flag: string, value: stri
     const isSize = !hasServer && word.split(",").every((count) => Number(count) <= votersMax);
     return [isSize ? "--servers" : /^\d{4,}$|^\d+k$/.test(word) ? "--ops" : "--connections", word];
   }
+  if (!hasServer && word.includes("+") && /^\d+(?:[+,]\d+)+$/.test(word)) return ["--servers", word];
   if (parseDuration(word, "s") !== null) return ["--duration", word];
   if (word.includes("<")) return ["--goal", word];
   const mix = word.toLowerCase().replace(/\b(?:writes?|put)\b/, "set").replace(/\breads?\b/, "get");

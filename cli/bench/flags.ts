@@ -13,6 +13,7 @@ import { warnOnce } from "../lib/kit/output.ts";
 import { findTimeWarning } from "../lib/kit/command_line/value_warnings.ts";
 import { votersMax } from "../lib/local_ensemble/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
+import { sumOf } from "./statistics.ts";
 import type { Value } from "../lib/kit/command_line/flag_rows.ts";
 
 export interface SizeRange {
@@ -73,9 +74,17 @@ export function createListParser<T>(read: (text: string) => T): (text: string) =
   };
 }
 
-export function parseServerCount(text: string): number {
+/** Parses a number of voters, or a sum such as `3+2` into the number in each site. */
+export function parseServerCount(text: string): number | readonly number[] {
   if (/^\d*$/.test(text)) return createWholeNumberParser(1, votersMax)(text);
-  throw new InvalidArgumentError("Expected the number of servers to start. Name running servers with -s.");
+  if (!/^[\d +]*\+[\d +]*$/.test(text)) {
+    throw new InvalidArgumentError("Expected the number of servers to start. Name running servers with -s.");
+  }
+  const sites = text.split("+").map(Number);
+  if (sites.every((voters) => voters > 0) && sumOf(sites) <= votersMax) return sites;
+  throw new InvalidArgumentError(
+    `Expected the voters in each site, such as 3+2: at least 1 in each, and at most ${votersMax} in all.`,
+  );
 }
 
 /** @returns A parser of a delay in whole milliseconds, such as `0` or `2ms`. */

@@ -7,7 +7,7 @@ import { listChildPids, readProcessStat, readSystemFile } from "../../src/io/pro
 import { findListener, listProcEntries, readProcLink } from "../lib/kit/process/port_owner.ts";
 import { formatVersion } from "../lib/kit/version.ts";
 import { listQuotas, listUsableCores, type QuotaUse, readIdleMs, watchQuotas } from "./cpu_limits.ts";
-import { sumOf } from "./statistics.ts";
+import { maxOf, sumOf } from "./statistics.ts";
 
 export function describeThisMachine() {
   const cores = cpus();
@@ -40,6 +40,8 @@ export interface CpuUse {
   readonly servers: number | null;
   /** The part of the servers' CPU use that is spent in the kernel. */
   readonly serversKernel: number;
+  /** CPU use of the busiest main thread among the servers' processes (default: 0). */
+  readonly mainThread?: number;
 }
 
 /** @returns The processes of the servers that run on this machine; null if one of them is not known. */
@@ -90,16 +92,18 @@ export function watchCpu(pids: readonly number[] | null): (startedSince?: readon
   const cores = listUsableCores(pids ?? []);
   const readQuota = watchQuotas();
   const before = { ms: performance.now(), idleMs: readIdleMs() };
-  const first = new Map(pids?.map((pid) => [pid, readCpuMs(pid)]));
+  const readTimes = (pid: number) => ({ ...readCpuMs(pid), main: readCpuMs(pid, pid).all });
+  const first = new Map(pids?.map((pid) => [pid, readTimes(pid)]));
   const last = new Map(first);
   return (startedSince = []) => {
     for (const pid of [...last.keys(), ...startedSince]) {
-      const times = readCpuMs(pid);
+      const times = readTimes(pid);
       if (!Number.isNaN(times.all)) last.set(pid, times);
     }
     const elapsedMs = Math.max(1, performance.now() - before.ms);
-    const used = (name: "all" | "kernel") =>
-      sumOf([...last].map(([pid, times]) => times[name] - (first.get(pid)?.[name] ?? 0))) / elapsedMs;
+    const listShares = (name: "all" | "kernel" | "main") =>
+      [...last].map(([pid, times]) => (times[name] - (first.get(pid)?.[name] ?? 0)) / elapsedMs);
+    const used = (name: "all" | "kernel") => sumOf(listShares(name));
     const idleMs = readIdleMs();
     // A core that has gone offline counts as busy.
     const idle = sumOf(cores.map((core) => idleMs.get(core)! - before.idleMs.get(core)! || 0)) / elapsedMs;
@@ -111,12 +115,14 @@ export function watchCpu(pids: readonly number[] | null): (startedSince?: readon
       // The time is NaN if one of the processes has already ended.
       servers: pids === null || Number.isNaN(used("all")) ? null : used("all"),
       serversKernel: used("kernel") || 0,
+      mainThread: maxOf(listShares("main").filter(Boolean)),
     };
   };
 }
 
-/** @returns CPU time of all threads of a process so far; NaN if the system does not report it. */
-export function readCpuMs(pid: number): { readonly all: number; readonly kernel: number } {
-  const [user, kernel] = [11, 12].map((field) => Number(readProcessStat(pid)[field]) * 10);
+/** @returns CPU time so far of all threads of a process, or of one; NaN if the system does not report it. */
+export function readCpuMs(pid: number, thread?: number): { readonly all: number; readonly kernel: number } {
+  const stat = readProcessStat(pid, thread);
+  const [user, kernel] = [11, 12].map((field) => Number(stat[field]) * 10);
   return { all: user + kernel, kernel };
 }

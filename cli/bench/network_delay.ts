@@ -1,20 +1,32 @@
 /** Refuses a `--network-delay` that this machine cannot keep, or that the servers cannot bear. */
+import { timeouts } from "../../src/base/timeouts.ts";
 import { sleepExactly } from "../../src/io/faults/delay_line.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { localSettings } from "../lib/local_ensemble/server_zoo_cfg.ts";
-import type { EnsemblePlan } from "./load/plan.ts";
+import { type EnsemblePlan, readSettings } from "./load/plan.ts";
 
 /** A round trip may be too long by this share, or by this time if that is more. */
 const tolerance = { share: 0.1, ms: 0.5 };
 /** An answer takes a round trip and an fsync, so a time limit must allow for this many round trips. */
 const roundTripsPerLimit = 2;
 
+/** A leader does not hand over to a follower whose acks lag by more. The rest is for its fsync. */
+const siteDelayMaxMs = timeouts.handOver.lagMs - 50;
+
+/** @throws {CliError} If the sites are too far apart to move the leader between them. */
+export function checkLeaderCanMove({ sites, networkDelayMs = 0 }: EnsemblePlan): void {
+  if (sites === undefined || networkDelayMs <= siteDelayMaxMs) return;
+  throw wrongUsage(
+    `With --network-delay ${networkDelayMs}ms the leader may not hand over to the first site. ` +
+      `Use at most ${siteDelayMaxMs}ms between sites`,
+  );
+}
+
 /** @throws {CliError} If `syncLimit` or `initLimit` is too short for the delay. */
 export function checkQuorumHolds({ networkDelayMs = 0, set }: EnsemblePlan): void {
-  const settings = new Map([...localSettings, ...set.map((line) => line.split("=") as [string, string])]
-    .map(([key, value]) => [key.trim(), Number(value)]));
+  const settings = new Map([...localSettings, ...readSettings(set)]);
   for (const key of ["syncLimit", "initLimit"]) {
-    const limitMs = settings.get("tickTime")! * settings.get(key)!;
+    const limitMs = Number(settings.get("tickTime")) * Number(settings.get(key));
     const neededMs = roundTripsPerLimit * networkDelayMs;
     // The servers themselves refuse a value that is no positive number.
     if (!(limitMs > 0 && limitMs < neededMs)) continue;

@@ -20,12 +20,14 @@ import {
 } from "./flags.ts";
 import { connectionsMax, inFlightMax, keyCountMax, workersMax } from "./load/layout.ts";
 import { operationNames } from "./load/operations.ts";
+import type { SavedRun } from "./saved_run.ts";
+import { formatCount, groupDigits } from "../lib/kit/text/quantities.ts";
 import {
   choice,
   directory,
   duration,
   file,
-  type FlagRows,
+  type FlagRow,
   type FlagValues,
   hosts,
   setting,
@@ -33,11 +35,25 @@ import {
   withFlags,
 } from "../lib/kit/command_line/flag_rows.ts";
 
+/** How a flag that takes a list names the variants of a run. */
+export interface ListRow {
+  /** @returns The flag's value in a load, as CSV prints it. */
+  read(load: SavedRun["parameters"]): string | number;
+  /** @returns The value in words, such as `5 servers`. */
+  describe(value: string): string;
+  /** @returns The noun that these words need if they stand alone. */
+  noun?(load: SavedRun["parameters"]): string;
+  /** True if the words cannot be the subject of "do more sets". That is then "servers with …". */
+  readonly isCondition?: true;
+}
+
+export type BenchFlagRows = Readonly<Record<string, FlagRow & { readonly list?: ListRow }>>;
+
 const count = (max: number) => ({ name: "n", kind: "number", read: createCountParser(max) } as const);
 
 const serverRows = {
   server: { short: "s", value: hosts, about: "servers to benchmark: host:port,host:port…/chroot" },
-} satisfies FlagRows;
+} satisfies BenchFlagRows;
 
 const questionRows = {
   goal: {
@@ -64,7 +80,7 @@ const questionRows = {
       "kill, stop, pause, cut or slow a server, as in pause:leader@3s+2s, or 'run:COMMAND@3s'; may be repeated",
   },
   "kill-leader": { about: "kill the leader halfway through the run" },
-} satisfies FlagRows;
+} satisfies BenchFlagRows;
 
 const localServerHeading =
   "Local servers (to compare values, give a list such as 3,5 to --servers,\n--observers, --fsync-delay or --network-delay):";
@@ -73,19 +89,35 @@ const localServerRows = {
   servers: {
     value: listOf({ name: "n", kind: "number", read: parseServerCount }),
     conflicts: ["server"],
-    about: "start a temporary ensemble of this size, and benchmark it",
+    about:
+      "start a temporary ensemble of this size; a sum such as 3+2 makes sites, with the leader in the first",
+    list: {
+      read: ({ ensemble }) => ensemble!.sites?.join("+") ?? ensemble!.servers,
+      describe: (size) => size === "1" ? "1 server" : `${size} servers`,
+    },
   },
   observers: {
     value: listOf(wholeNumber(0, observersMax)),
     about: "add non-voting servers (default: 0)",
+    list: { read: ({ ensemble }) => ensemble?.observers ?? 0, describe: (n) => formatCount(+n, "observer") },
   },
   "fsync-delay": {
     value: listOf({ name: "time", kind: "time", read: parseFsyncDelay }),
     about: "add this delay to each fsync, such as 2ms",
+    list: {
+      read: ({ ensemble }) => ensemble?.fsyncDelayMs ?? 0,
+      describe: (ms) => ms === "0" ? "normal fsyncs" : `fsyncs ${ms} ms slower`,
+      isCondition: true,
+    },
   },
   "network-delay": {
     value: listOf({ name: "time", kind: "time", read: parseNetworkDelay }),
-    about: "add this round trip between the servers, such as 2ms",
+    about: "add this round trip between the sites, or else between all servers, such as 2ms",
+    list: {
+      read: ({ ensemble }) => ensemble?.networkDelayMs ?? 0,
+      describe: (ms) => `${ms} ms apart`,
+      noun: ({ ensemble }) => ensemble?.sites ? "sites" : "servers",
+    },
   },
   set: { value: setting, about: "set a zoo.cfg key; may be repeated" },
   vary: {
@@ -94,14 +126,14 @@ const localServerRows = {
   },
   "base-port": {
     value: wholeNumber(0, basePortMax, "port"),
-    about: "first client port (default: free ports)",
+    about: "first client port; the ensembles of a list follow each other (default: free ports)",
   },
   "data-dir": {
     value: directory,
     about:
       `directory for the servers' files or, without --servers, of a running ensemble (default: ${ensembleDirWithoutFlag})`,
   },
-} satisfies FlagRows;
+} satisfies BenchFlagRows;
 
 const loadHeading =
   "Load (to compare values, give a list such as 1,10,1k to --value-size, --keys,\n--connections, --in-flight or --rate):";
@@ -119,10 +151,19 @@ const loadRows = {
   "value-size": {
     value: listOf({ name: "bytes", kind: "number", read: parseSizeRange }),
     about: "znode data size, or a range of sizes (default: 100)",
+    list: {
+      read: ({ valueBytes }) => [...new Set(valueBytes)].join("-"),
+      describe: (sizes) => {
+        const [min, max] = sizes.split("-").map(Number);
+        return `values of ${max ? `${groupDigits(min)} to ` : ""}${formatCount(max ?? min, "byte")}`;
+      },
+      isCondition: true,
+    },
   },
   keys: {
     value: listOf(count(keyCountMax)),
     about: "number of znodes to read and write (default: 1000)",
+    list: { read: ({ keys }) => keys, describe: (n) => formatCount(+n, "key"), isCondition: true },
   },
   distribution: {
     value: choice("name", ["uniform", "zipf"]),
@@ -132,14 +173,25 @@ const loadRows = {
   connections: {
     value: listOf(count(connectionsMax)),
     about: "total sessions across all servers (default: 50)",
+    list: { read: ({ connections }) => connections, describe: (n) => formatCount(+n, "connection") },
   },
   "in-flight": {
     value: listOf(count(inFlightMax)),
     about: "requests in flight per connection (default: 1; automatic with --goal)",
+    list: {
+      read: ({ inFlight }) => inFlight,
+      describe: (n) => `${formatCount(+n, "request")} in flight`,
+      isCondition: true,
+    },
   },
   rate: {
     value: listOf(count(rateMax)),
     about: "requests per second on a fixed schedule (default: closed loop)",
+    list: {
+      read: ({ rate }) => rate!,
+      describe: (n) => `${formatCount(+n, "request")} per second`,
+      isCondition: true,
+    },
   },
   duration: {
     value: duration,
@@ -157,7 +209,7 @@ const loadRows = {
   workers: { value: wholeNumber(1, workersMax), about: "processes that generate the load (default: 1)" },
   "session-timeout": { value: duration, about: "session timeout to request (default: 10s)" },
   seed: { value: wholeNumber(0, 2 ** 32 - 1), about: "seed of the random choices (default: random)" },
-} satisfies FlagRows;
+} satisfies BenchFlagRows;
 
 const outputRows = {
   json: { conflicts: ["csv", "markdown"], about: "print one JSON object" },
@@ -165,7 +217,7 @@ const outputRows = {
   markdown: { conflicts: ["csv"], about: "print the report in Markdown" },
   html: { value: file, about: "also write a self-contained HTML page with charts" },
   ticks: { about: "print a JSON object each second on stdout; a text report then goes to stderr" },
-} satisfies FlagRows;
+} satisfies BenchFlagRows;
 
 /** Their defaults are set in `question.ts`, because some depend on other flags. */
 export const benchFlagRows = {

@@ -27,6 +27,8 @@ export class Outcome {
   };
   ends: readonly WorkerEnd[] = [];
   cpu: CpuUse | null = null;
+  /** With sites: the ids of the servers that led. Leaders that a fault brings about are left out. */
+  leaders: readonly number[] = [];
   /** True if the user stopped the round before its end. */
   isStopped = false;
   /** The longest latency or wait in each interval, including the intervals after the measurement. */
@@ -58,6 +60,7 @@ export class Outcome {
     for (const name of new Set(rounds.flatMap(({ operations }) => operations))) {
       sum.#operations.set(name, Tally.of(rounds.flatMap((round) => round.#operations.get(name) ?? [])));
     }
+    sum.leaders = rounds.flatMap(({ leaders }) => leaders);
     sum.cpu = averageCpu(rounds.flatMap(({ cpu }) => cpu ?? []));
     return sum;
   }
@@ -180,6 +183,7 @@ function mergeWorkerReports(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
     writeWaits: [...one.writeWaits, ...next.writeWaits.map(shift)],
     lastSilenceMs: Math.max(one.lastSilenceMs, next.lastSilenceMs),
     served: one.served.map((count, at) => count + next.served[at]),
+    serverSamples: [...one.serverSamples, ...next.serverSamples],
     lostConnections: one.lostConnections + next.lostConnections,
     lostSessions: one.lostSessions + next.lostSessions,
     watchEvents: one.watchEvents + next.watchEvents,
@@ -193,11 +197,19 @@ function mergeWorkerReports(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
 
 function averageCpu(rounds: readonly CpuUse[]): CpuUse | null {
   if (rounds.length === 0) return null;
-  const mean = (name: "busy" | "servers" | "serversKernel") => meanOf(rounds.map((cpu) => cpu[name] ?? NaN));
+  const mean = (name: "busy" | "servers" | "serversKernel" | "mainThread") =>
+    meanOf(rounds.map((cpu) => cpu[name] ?? NaN));
   const servers = Number.isNaN(mean("servers")) ? null : mean("servers");
   const quotas = rounds.flatMap(({ quota }) => quota ?? []);
   const quota = quotas[0] && { ...quotas[0], throttled: meanOf(quotas.map(({ throttled }) => throttled)) };
-  return { ...rounds[0], quota, busy: mean("busy"), servers, serversKernel: mean("serversKernel") };
+  return {
+    ...rounds[0],
+    quota,
+    busy: mean("busy"),
+    servers,
+    serversKernel: mean("serversKernel"),
+    mainThread: mean("mainThread") || 0,
+  };
 }
 
 /** Aggregates intervals into whole seconds, for `--ticks`. */

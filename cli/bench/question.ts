@@ -2,6 +2,7 @@
 import { maskIfSecret } from "../../src/config/config_error.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
+import { basePortMax, portStride } from "../lib/local_ensemble/ensemble_limits.ts";
 import type { BenchFlags } from "./options.ts";
 import type { Method, Rounds } from "./comparison.ts";
 import { warnAboutUnusedFlags, warnIfThousandsSeparator } from "./flag_warnings.ts";
@@ -10,21 +11,25 @@ import { appliesToOperation, chooseInFlight, type Goal } from "./goal.ts";
 import { buildReadWriteMix, defaultMix, isLock, mustRunAlone } from "./load/operations.ts";
 import { findAddedWaitMs, type LoadPlan } from "./load/plan.ts";
 import { tickMs } from "./load/tick.ts";
-import { checkQuorumHolds } from "./network_delay.ts";
-import { maxOf } from "./statistics.ts";
+import { checkLeaderCanMove, checkQuorumHolds } from "./network_delay.ts";
+import { nameListVariants, type VariantNames } from "./report/variant_names.ts";
+import { buildParameters } from "./result.ts";
+import { maxOf, sumOf } from "./statistics.ts";
 
 /** One configuration to measure: a set of servers and a load. */
-export interface Variant {
+export interface Variant extends VariantNames {
   readonly load: LoadPlan;
   /** The variant's column heading: its list value as the user wrote it, or else `A` or `B`. */
   readonly label: string;
   /** The servers of `--against`; undefined for those of `-s` or `--servers`. */
   readonly against?: string;
+  /** The first client port of its servers. Set only with `--base-port`. */
+  readonly basePort?: number;
 }
 
 export interface Question extends Method {
   readonly variants: readonly Variant[];
-  /** The flag that was given a list of values, or the key of `--vary`. */
+  /** The flag that was given a list of values, or the key of `--vary`. Of two such flags, the first. */
   readonly list: string | undefined;
   readonly goal: Goal | undefined;
   readonly faults: readonly Fault[];
@@ -53,25 +58,33 @@ export function readQuestion(flags: BenchFlags): Question {
   }).flatMap(([flag, values]) =>
     values && values.length > 1 ? { flag, labels: values.typed ?? values.map(String) } : []
   );
-  const labels = lists[0]?.labels ?? ["A"];
   const goal = flags.goal === undefined ? undefined : { conditions: flags.goal };
   const isSearch = goal !== undefined && rate === undefined;
   checkFlags(flags, lists.map(({ flag }) => flag), isSearch);
+  // A variant for each combination of values. A step has the index of its value in each list.
+  const steps = lists.reduce(
+    (earlier, { flag, labels }) =>
+      earlier.flatMap((step) => labels.map((_, at) => ({ ...step, [flag]: at }))),
+    [{}] as Record<string, number>[],
+  );
 
   const lastFaultMs = maxOf(flags.fault?.map(({ atMs }) => atMs) ?? []);
   // Many short rounds are more informative than a few long ones.
   const isBrief = isSearch || (against !== undefined && flags.rounds === undefined);
   const durationMs = flags.duration ?? (isBrief ? 3_000 : Math.max(10_000, lastFaultMs + 5_000));
   const seed = flags.seed ?? systemRandom().uint32();
-  const loads = labels.map((_, step): LoadPlan => {
-    const of = <T>(values: readonly T[]) => values[step] ?? values[0];
+  const loads = steps.map((step): LoadPlan => {
+    // Only the list of --network-delay can be a second one.
+    const of = <T>(values: readonly T[], flag = lists[0]?.flag) => values[step[flag]] ?? values[0];
     const forGoal = goal && rate && chooseInFlight(goal, maxOf(rate), of(connections));
     const settings = vary ? [...set, `${vary.key}=${of(vary.values)}`] : set;
-    const ensemble = servers && {
-      servers: of(servers),
+    const sites = servers && [of(servers)].flat();
+    const ensemble = sites && {
+      servers: sumOf(sites),
+      ...sites.length > 1 && { sites },
       ...observers && { observers: of(observers) },
       fsyncDelayMs: of(fsyncDelay),
-      ...networkDelay && { networkDelayMs: of(networkDelay) },
+      ...networkDelay && { networkDelayMs: of(networkDelay, "network-delay") },
       set: settings,
     };
     return {
@@ -101,13 +114,29 @@ export function readQuestion(flags: BenchFlags): Question {
     ? [{ text: "--kill-leader", action: "kill", subject: "leader", atMs: halfwayMs, lengthMs: Infinity }]
     : flags.fault ?? [];
   for (const load of loads) checkLoad(load, flags);
-  const variants = against === undefined
-    ? loads.map((load, at) => ({ load, label: labels[at] }))
-    : [{ load: loads[0], label: "A" }, { load: { ...loads[0], ensemble: undefined }, label: "B", against }];
+  const listFlags = vary ? [vary.key] : lists.map(({ flag }) => flag);
+  const labels = steps.map((step) => lists.map(({ flag, labels }) => labels[step[flag]]));
+  const basePorts = assignBasePorts(flags.basePort, hasOneEnsemble(listFlags[0]) ? [loads[0]] : loads);
+  const nameSide = (label: string) => ({ label, name: label, jsonName: label });
+  const variants: Variant[] = lists.length > 0
+    ? nameListVariants(
+      listFlags,
+      loads.map((load, at) => ({ parameters: buildParameters(load), labels: labels[at] })),
+    )
+      .map((names, at) => ({
+        ...names,
+        label: labels[at].join(", "),
+        load: loads[at],
+        basePort: basePorts[at],
+      }))
+    : [{ ...nameSide("A"), load: loads[0], basePort: basePorts[0] }];
+  if (against !== undefined) {
+    variants.push({ ...nameSide("B"), load: { ...loads[0], ensemble: undefined }, against });
+  }
   const figure = isSearch ? "highestRate" : faults.length > 0 ? "pauseMs" : rate ? "p50Ms" : "opsPerSecond";
   return {
     variants,
-    list: vary?.key ?? lists[0]?.flag,
+    list: listFlags[0],
     goal,
     faults,
     figure,
@@ -120,6 +149,27 @@ export function readQuestion(flags: BenchFlags): Question {
       ...warnAboutUnusedFlags(flags, mix),
     ],
   };
+}
+
+/** @returns True if the variants of this list share their servers. */
+export function hasOneEnsemble(list = ""): boolean {
+  return /^(connections|in-flight|value-size|keys|rate)$/.test(list);
+}
+
+/**
+ * The ensembles of a list run at the same time, so each takes the client ports after those of the last.
+ *
+ * @returns None if the ports are to be free ones.
+ * @throws {CliError} If the ports of the ensembles would collide, or exceed 65535.
+ */
+function assignBasePorts(first: number | undefined, loads: readonly LoadPlan[]): number[] {
+  if (!first) return [];
+  const sizes = loads.map(({ ensemble }) => ensemble!.servers + (ensemble!.observers ?? 0));
+  const [ports, total] = [sizes.map((_, at) => first + sumOf(sizes.slice(0, at))), sumOf(sizes)];
+  if (total <= portStride && ports.at(-1)! <= basePortMax) return ports;
+  throw wrongUsage(
+    `--base-port ${first} leaves no room for the ${total} servers of this list: leave it out to use free ports`,
+  );
 }
 
 function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: Method["figure"]): Rounds {
@@ -144,7 +194,7 @@ function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: M
 }
 
 /**
- * @param latencyMs The 99th percentile of the variant's previous round.
+ * @param latencyMs The 99th percentile of the variant's previous round, at its slowest server.
  * @returns The load of one round. Rounds are numbered from 1.
  */
 export function planRound(
@@ -172,7 +222,9 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   const faultFlags = [...fault === undefined ? [] : ["--fault"], ...killLeader ? ["--kill-leader"] : []];
   const againstFlags = against === undefined ? [] : ["--against"];
   const sources = [
-    ...lists.map((flag) => flag === "vary" ? "--vary" : `a list of --${flag}`),
+    // How far apart the sites are belongs to the question of how to divide the servers.
+    ...lists.filter((flag) => flag !== "network-delay" || !lists.includes("servers"))
+      .map((flag) => flag === "vary" ? "--vary" : `a list of --${flag}`),
     ...againstFlags,
   ];
   const [timed] = [...faultFlags, ...isSearch ? ["--goal without --rate"] : []];
@@ -196,6 +248,14 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
       "peerType does not create observers here. Use --servers 3 --observers 2, or a list such as 0,2",
     );
   }
+  const sites = flags.servers?.find((size) => typeof size !== "number");
+  if (sites !== undefined && !flags.networkDelay?.some(Boolean)) {
+    const [sum, first, others] = [sites.join("+"), sites[0], sumOf(sites.slice(1))];
+    throw wrongUsage(
+      `--servers ${sum} makes ${sites.length} sites, and needs the round trip between them, such as ` +
+        `--network-delay 30ms. For servers without a vote, use --servers ${first} --observers ${others}`,
+    );
+  }
   const forOwn = {
     "--observers": flags.observers,
     "--fsync-delay": flags.fsyncDelay,
@@ -217,7 +277,10 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
 
 function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader, inFlight = [] }: BenchFlags): void {
   const { mix, workers, connections, durationMs } = load;
-  if (load.ensemble) checkQuorumHolds(load.ensemble);
+  if (load.ensemble) {
+    checkQuorumHolds(load.ensemble);
+    checkLeaderCanMove(load.ensemble);
+  }
   const [{ operation }] = mix;
   const other = rate ? "rate" : goal ? "goal" : fault ? "fault" : killLeader && "kill-leader";
   if (mustRunAlone(operation) && other !== undefined) {

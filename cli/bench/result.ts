@@ -8,12 +8,14 @@ import type { OutageFigures } from "./outage.ts";
 import type { Outcome } from "./outcome.ts";
 import { describeThrottling, nameUsableCores } from "./report/cores.ts";
 import { formatInteger, formatSeconds } from "./report/numbers.ts";
+import { measureServers } from "./server_figures.ts";
 import { roundToThousandths, sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
+import { findSite } from "../lib/local_ensemble/layout.ts";
 import { formatCount } from "../lib/kit/text/quantities.ts";
 
-/** A worker that uses this fraction of a core may have been the bottleneck. */
-const saturatedShare = 0.9;
+/** A worker, or a server's main thread, that uses this fraction of a core may have been the bottleneck. */
+export const saturatedShare = 0.9;
 /** A machine counts as saturated if this share of its cores is busy. */
 const busyShare = 0.8;
 /**
@@ -75,7 +77,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
     ratesPerSecond: outcome.rates,
     timeline: outcome.timeline,
     histogram: edges.flatMap((us, at) => counts[at] === 0 ? [] : { upToMs: us / 1000, count: counts[at] }),
-    servers: facts.map(({ server }, at) => ({ server, count: outcome.sum(({ served }) => served[at]) })),
+    ...measureServers(outcome, facts),
     generator: { cpu: roundToThousandths(generatorCpu), saturated: generatorCpu >= saturatedShare },
     cpu: computeCpuUse(outcome, all),
     lostConnections: outcome.sum((end) => end.lostConnections),
@@ -103,6 +105,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   const remarks = [
     ...listServiceRemarks(outcome, all),
     ...listLockRemarks(outcome, all),
+    ...listLeaderRemarks(outcome),
     ...idle.map((
       { server, problem },
     ): Remark => [
@@ -123,7 +126,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
 /** CPU use by consumer; 1 is one core. `others` includes servers on this machine if `servers` is null. */
 function computeCpuUse(outcome: Outcome, all: Tally) {
   if (outcome.cpu === null || outcome.measuredMs < cpuMinMs) return null;
-  const { cores, machineCores, quota, busy, servers, serversKernel } = outcome.cpu;
+  const { cores, machineCores, quota, busy, servers, serversKernel, mainThread = 0 } = outcome.cpu;
   const generator = outcome.sum(({ cpuShare }) => cpuShare);
   const others = Math.max(0, busy - generator - (servers ?? 0));
   const saturated = busy >= busyShare * cores;
@@ -137,6 +140,7 @@ function computeCpuUse(outcome: Outcome, all: Tally) {
     },
     generator: roundToThousandths(generator),
     servers: servers === null ? null : roundToThousandths(servers),
+    mainThread: roundToThousandths(mainThread),
     others: roundToThousandths(others),
     saturated,
     othersWereLimit: saturated && servers !== null && others >= othersShare * cores,
@@ -226,6 +230,14 @@ function listLockRemarks({ ends, load: { connections } }: Outcome, { done }: Tal
       "low waits",
     ]]
     : [];
+}
+
+function listLeaderRemarks({ leaders, load: { ensemble } }: Outcome): Remark[] {
+  const sites = leaders.map((id) => findSite(ensemble!.sites!, id));
+  const at = sites.findIndex((site) => site > 1);
+  if (at < 0) return [];
+  const when = sites.includes(1) ? " for a part of the run" : "";
+  return [[`The leader was not in site 1${when}: server ${leaders[at]} in site ${sites[at]} led.`]];
 }
 
 /** @returns Warnings about anything that disturbed the measurement, such as a stalled load generator. */

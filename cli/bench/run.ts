@@ -22,12 +22,12 @@ import { type Decision, exitCodes } from "./decision.ts";
 import { Faults, type LocalEnsemble } from "./faults.ts";
 import { chooseInFlight, findHighestRate, judgeAgainstGoal } from "./goal.ts";
 import { Interruption } from "./interruption.ts";
-import type { EnsemblePlan, LoadPlan } from "./load/plan.ts";
+import { LeaderPlacement, listPreferredLeaders } from "./leader_placement.ts";
+import { type EnsemblePlan, type LoadPlan, readSettings } from "./load/plan.ts";
 import { checkTimers } from "./network_delay.ts";
-import { planRound, type Question, readQuestion, type Variant } from "./question.ts";
+import { hasOneEnsemble, planRound, type Question, readQuestion, type Variant } from "./question.ts";
 import { formatCsv, toJsonReport } from "./report/formats.ts";
 import { LiveLine } from "./report/live_line.ts";
-import { nameListValues } from "./report/names.ts";
 import { formatInteger, formatMilliseconds } from "./report/numbers.ts";
 import { checkHtmlFileWritable, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
@@ -144,16 +144,13 @@ class Run {
   /** Sets up the servers and znodes of each variant. If this fails for any variant, the run ends. */
   async #prepare(ownServers: AsyncDisposableStack): Promise<void> {
     const { variants, list } = this.#question;
-    const labels = variants.map(({ label }) => label);
-    const names = list ? nameListValues(list, labels) : labels;
-    const hasOneEnsemble = /^(connections|in-flight|value-size|keys|rate)$/.test(list ?? "");
     for (const [at, variant] of variants.entries()) {
-      const servers = hasOneEnsemble && at > 0
+      const servers = hasOneEnsemble(list) && at > 0
         ? this.entries[0]
         : await this.#findServers(variant, ownServers);
       if (servers === undefined) return;
-      const { load, label } = variant;
-      this.entries.push({ ...servers, name: names[at], label, load, rounds: [], warmUpRounds: 0 });
+      const { bench, local } = servers;
+      this.entries.push({ ...variant, bench, local, rounds: [], warmUpRounds: 0 });
     }
     const connectionsMax = maxOf(variants.map(({ load }) => load.connections));
     for (const { name, bench, load } of this.entries) {
@@ -210,11 +207,13 @@ class Run {
   }
 
   /** @returns Undefined if the user stopped the run. */
-  async #findServers({ load: { ensemble }, against }: Variant, ownServers: AsyncDisposableStack) {
+  async #findServers({ load: { ensemble }, against, basePort }: Variant, ownServers: AsyncDisposableStack) {
     const [flags, { signal }] = [this.#flags, this.#interruption];
     this.#live.beginStep(ensemble ? "starting servers" : "connecting");
-    const own = ensemble && ownServers.use(this.#startServers(ensemble));
+    const own = ensemble && ownServers.use(this.#startServers(ensemble, basePort));
     await own?.ready(signal);
+    const placement = own && ensemble.sites && new LeaderPlacement(own, ensemble);
+    await placement?.place(signal);
     if (signal.aborted) return undefined;
     if (own && !mustKeepTls(flags) && await dropForeignTls(own.hosts)) {
       this.#live.clear();
@@ -229,35 +228,44 @@ class Run {
     const faults = new Faults(this.#question.faults, local);
     if (faults.needsEnsemble && dataDir !== undefined && !own && !flags.dataDir) printEnsembleNotice(dataDir);
     await faults.check(flags.killLeader ? "--kill-leader" : "--fault", target);
-    return { bench: new Bench(target, this.#interruption, this.#live), local };
+    return { bench: new Bench(target, this.#interruption, this.#live, placement), local };
   }
 
-  /** The ensembles of a list run at the same time, so only the first can have `--base-port`. */
-  #startServers({ servers, observers = 0, networkDelayMs = 0, set }: EnsemblePlan): ChildEnsemble {
-    const { dataDir, basePort } = this.#flags;
+  #startServers(plan: EnsemblePlan, basePort?: number): ChildEnsemble {
+    const { servers, sites, observers = 0, networkDelayMs = 0, set } = plan;
+    const { dataDir } = this.#flags;
     if (dataDir !== undefined) makeDirectory(dataDir);
     return new ChildEnsemble({
       words: [
         String(servers),
         `--observers=${observers}`,
         `--peer-delay-ms=${networkDelayMs}`,
+        ...sites ? [`--sites=${sites}`] : [],
+        ...sites && !readSettings(set).has("preferredLeaders")
+          ? [`--set=preferredLeaders=${listPreferredLeaders(plan)}`]
+          : [],
         ...set.map((setting) => `--set=${setting}`),
       ],
-      basePort: this.entries.length === 0 ? basePort : 0,
+      basePort,
       dataDir: makeTemporaryDirectory(dataDir),
       isTemporary: true,
     });
   }
 
-  async #measureRound({ name, bench, local, load: whole, rounds }: Entry, round: number): Promise<void> {
+  async #measureRound(
+    { name, jsonName, bench, local, load: whole, rounds }: Entry,
+    round: number,
+  ): Promise<void> {
     const question = this.#question;
-    const load = planRound(whole, question.rounds, round, rounds.at(-1)?.result.all.p99Ms ?? 0);
+    const last = rounds.at(-1)?.result;
+    const latencyMs = maxOf(last ? [last.all, ...last.servers].map(({ p99Ms }) => p99Ms ?? 0) : []);
+    const load = planRound(whole, question.rounds, round, latencyMs);
     const hasOthers = question.variants.length > 1;
     const label = [
       ...hasOthers ? [name] : [],
       ...hasOthers || question.rounds.count > 1 ? [`round ${round}`] : [],
     ];
-    const ticks = this.#flags.ticks && { round, ...hasOthers && { variant: name } };
+    const ticks = this.#flags.ticks && { round, ...hasOthers && { variant: jsonName } };
     const settings: RoundSettings = {
       label: label.join(", ") || "measuring",
       ticks,

@@ -20,6 +20,9 @@ export function runCheck(
   flags: BenchFlags & { readonly load: keyof typeof checkRates },
 ): Promise<number> {
   if ((flags.servers?.length ?? 0) > 1) throw wrongUsage("check takes one value of --servers, not a list");
+  if (Array.isArray(flags.servers?.[0])) {
+    throw wrongUsage("check has no sites. Use zoon bench with --network-delay, --rate and --goal instead");
+  }
   const rate = checkRates[flags.load];
   // Allow enough requests in flight to ride out a server pause: they are then late, not unsent.
   const load = { connections: [connections], keys: [1000], valueSize, rate: [rate], inFlight: [1000] };

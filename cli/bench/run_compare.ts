@@ -1,7 +1,7 @@
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { compare, type Method } from "./comparison.ts";
 import { exitCodes } from "./decision.ts";
-import { namePair } from "./report/names.ts";
+import { namePair } from "./report/variant_names.ts";
 import { checkHtmlFileWritable, type OutputFlags, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import { averageRounds, findDifferences, readSavedRun } from "./saved_run.ts";
@@ -22,7 +22,7 @@ export function runCompare(
   const names = namePair(runs, files);
   const sides = runs.map((run, at) => ({
     ...run,
-    name: names[at],
+    name: names[at].name,
     label: "AB"[at],
     total: averageRounds(run.results),
   }));

@@ -4,7 +4,14 @@ import { decodeText } from "../../src/base/text_files.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { decodeNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { showText } from "../lib/kit/text/show.ts";
-import { computeMedians, latencyFigures, mapFigures, roundFigures } from "./figures.ts";
+import {
+  computeMedians,
+  latencyFigures,
+  mapFigures,
+  roundFigures,
+  type ServerFigures,
+  serverFigures,
+} from "./figures.ts";
 import { mustRunAlone } from "./load/operations.ts";
 import { maskSetting } from "./load/plan.ts";
 import { countErrors } from "./report/numbers.ts";
@@ -17,6 +24,12 @@ const figures = z.object({
   count: amount,
   opsPerSecond: amount,
   ...mapFigures(latencyFigures, () => latency.default(null)),
+});
+
+const percentiles = z.object(mapFigures(serverFigures, () => latency.default(null)));
+const serverLatencies = percentiles.extend({
+  reads: percentiles.prefault({}),
+  writes: percentiles.prefault({}),
 });
 
 /** Fields that earlier releases did not save are optional. */
@@ -35,7 +48,9 @@ const result = z.object({
   timeline: z.object({ p50Ms: z.array(latency), p99Ms: z.array(latency), maxMs: z.array(latency) })
     .optional(),
   histogram: z.array(z.object({ upToMs: z.number().positive(), count: amount })).optional(),
-  servers: z.array(z.object({ server: z.string(), count: amount })).optional(),
+  servers: z.array(serverLatencies.extend({ server: z.string(), site: amount.optional(), count: amount }))
+    .optional(),
+  sites: z.array(serverLatencies.extend({ site: amount })).optional(),
   generator: z.object({ saturated: z.boolean() }).optional(),
   cpu: z.object({
     cores: amount,
@@ -43,6 +58,7 @@ const result = z.object({
     quota: z.object({ cores: amount, throttled: amount, wasLimit: z.boolean() }).optional(),
     generator: amount.default(0),
     servers: amount.nullable().default(null),
+    mainThread: amount.optional(),
     others: amount,
     saturated: z.boolean().default(false),
     othersWereLimit: z.boolean(),
@@ -92,6 +108,7 @@ const run = z.object({
     preset: z.literal("check").optional(),
     ensemble: z.object({
       servers: amount,
+      sites: z.array(amount).readonly().optional(),
       observers: amount.optional(),
       fsyncDelayMs: amount,
       networkDelayMs: amount.optional(),
@@ -214,8 +231,28 @@ export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
     })),
     all: { ...average(rounds.map(({ all }) => all)), failed: sumOf(rounds.map(({ all }) => all.failed)) },
     ratesPerSecond: rounds.flatMap(({ ratesPerSecond }) => ratesPerSecond),
+    servers: rounds[0]?.servers?.map((first, at) => {
+      const parts = rounds.flatMap(({ servers }) => servers?.[at] ?? []);
+      return { ...first, count: sumOf(parts.map(({ count }) => count)), ...averageLatencies(parts) };
+    }),
+    sites: rounds[0]?.sites?.map((first, at) => (
+      { ...first, ...averageLatencies(rounds.flatMap(({ sites }) => sites?.[at] ?? [])) }
+    )),
     ...computeMedians(rounds),
     problem: null,
+  };
+}
+
+function averageLatencies(parts: readonly ServerFigures[]): ServerFigures {
+  const average = (some: readonly ServerFigures["reads"][]) =>
+    mapFigures(
+      serverFigures,
+      ({ name }) => geometricMeanOf(some.flatMap((part) => part[name] || [])) || null,
+    );
+  return {
+    ...average(parts),
+    reads: average(parts.map(({ reads }) => reads)),
+    writes: average(parts.map(({ writes }) => writes)),
   };
 }
 

@@ -103,7 +103,7 @@ export const commands: readonly Mutation[] = [
       "slowerMax: flags.failIfSlower,",
       "slowerMax: against === undefined ? undefined : flags.failIfSlower,",
     ],
-    "--against measures A twice": ['label: "B", against }', 'label: "B" }'],
+    "--against measures A twice": ["ensemble: undefined }, against }", "ensemble: undefined } }"],
   }),
   ...listMutations("cli/bench/run.ts", verdicts, {
     "no search finds a rate": ["return { passed, reached:", "return { passed: false, reached:"],

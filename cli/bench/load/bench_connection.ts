@@ -458,17 +458,19 @@ export class BenchConnection {
     }
     this.#state = "down";
     const { servers, connections } = this.#options;
-    this.serverIndex = (this.serverIndex + 1) % servers.length;
     // With a timer of its own, as `--fault` measures how long clients have no server. The waits differ, to
     // spread the attempts.
     const retryMs = 2 +
       Math.min(retryMaxMs, connections) * (0.5 + this.number % connections / connections / 2);
     this.#retry = setTimeout(() => this.#dial(), this.#isRetrying ? retryMs : 0);
     this.#isRetrying = true;
-    if (before !== "open") return this.#host.onRefused?.(this);
-    this.#options.lost.connections++;
-    this.#host.onLost?.(this);
-    this.#xidSent = this.#xidAnswered = 0;
+    if (before === "open") {
+      this.#options.lost.connections++;
+      this.#host.onLost?.(this);
+      this.#xidSent = this.#xidAnswered = 0;
+    } else this.#host.onRefused?.(this);
+    // Only now, so that the host counts the lost requests for the server that lost them.
+    this.serverIndex = (this.serverIndex + 1) % servers.length;
   }
 }
 

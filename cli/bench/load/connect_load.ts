@@ -34,7 +34,7 @@ export class ConnectLoad extends Load {
 
   protected buildFinalReport(nowMs: number): Partial<WorkerEnd> {
     for (const [connection, begunMs] of this.#busy) {
-      this.recordUnanswered(tagOf.connect, begunMs, nowMs);
+      this.recordUnanswered(tagOf.connect, begunMs, nowMs, connection.serverIndex);
       connection.abandon();
     }
     return {};
@@ -75,11 +75,12 @@ export class ConnectLoad extends Load {
     const nowMs = performance.now();
     this.advanceOnReply(nowMs);
     if (error === null) {
-      if (this.recordSuccess(tagOf.connect, begunMs, nowMs)) this.served[serverIndex]++;
+      this.recordSuccess(tagOf.connect, begunMs, nowMs, serverIndex);
       await connection.close();
     } else {
       // Record the wait as a latency only if the failure was slow. An immediate refusal is just an error.
-      this.recordFailure(tagOf.connect, error, begunMs, nowMs - begunMs < overdueMs ? undefined : nowMs);
+      const endMs = nowMs - begunMs < overdueMs ? undefined : nowMs;
+      this.recordFailure(tagOf.connect, error, begunMs, endMs, serverIndex);
     }
     clearTimeout(timeout);
     connection.abandon();

@@ -8,10 +8,10 @@ export type Cue =
   /** To the first worker: all connections have set their watch. */
   | { readonly kind: "watching"; readonly round: number }
   /**
-   * To the first worker: all connections have their event, the last one at this time of {@link
-   * machineClockMs}.
+   * To the first worker: all connections have their event. `atMs` has the time of the last event from each
+   * server, by {@link machineClockMs}, or 0 if there was none.
    */
-  | { readonly kind: "told"; readonly round: number; readonly atMs: number }
+  | { readonly kind: "told"; readonly round: number; readonly atMs: readonly number[] }
   /** To the first worker: the round failed. */
   | { readonly kind: "failed"; readonly round: number; readonly error: string }
   /** From the first worker: the run has ended. */

@@ -21,7 +21,7 @@ const roundMaxMs = 10_000;
 export class FanOutLoad extends WatchLoad {
   readonly #changer = this.addConnections({
     onReply: (_changer, _tag, _sentMs, _nowMs, code) => {
-      if (code === ErrorCode.ok) this.#onDelivered(0);
+      if (code === ErrorCode.ok) this.#onDelivered([]);
       else this.#onFailed(errorName(code));
     },
     onLost: () => this.#onFailed("CONNECTIONLOSS"),
@@ -32,8 +32,8 @@ export class FanOutLoad extends WatchLoad {
   #missing = 0;
   #roundMs = 0;
   #changedMs = 0;
-  /** Time of the last watch event reported so far. */
-  #toldMs = 0;
+  /** For each server, the time of the last watch event reported so far; 0 if there was none. */
+  readonly #toldMs = this.plan.servers.map(() => 0);
 
   override onPeerCue(cue: Cue): void {
     if (cue.kind === "over" || cue.round !== this.round || this.phase === "ended") return;
@@ -83,7 +83,7 @@ export class FanOutLoad extends WatchLoad {
     if (this.#step !== "watching" || --this.#missing > 0) return;
     this.#step = "telling";
     this.#missing = this.plan.workers + 1;
-    this.#toldMs = 0;
+    this.#toldMs.fill(0);
     this.#changedMs = performance.now();
     const out = this.#changer.beginRequest(OpCode.setData, 0, this.#changedMs);
     out.string(this.path);
@@ -93,16 +93,17 @@ export class FanOutLoad extends WatchLoad {
     this.#changer.flush();
   }
 
-  /**
-   * @param atMs Time of a worker's last watch event; 0 for the reply to the change, which is not measured.
-   */
-  #onDelivered(atMs: number): void {
+  /** @param atMs A worker's last watch event from each server. The reply to the change is not measured. */
+  #onDelivered(atMs: readonly number[]): void {
     if (this.#step !== "telling") return;
-    this.#toldMs = Math.max(this.#toldMs, atMs);
+    for (const [server, ms] of atMs.entries()) this.#toldMs[server] = Math.max(this.#toldMs[server], ms);
     if (--this.#missing > 0) return;
     // With `--ops`, ignore a round that began in the warm-up: it is not one of the requested operations.
     if (this.share.ops === null || this.#roundMs >= this.beganMs) {
-      this.recordSuccess(tagOf.watch, this.#changedMs, this.#toldMs - machineClockMs(0));
+      this.recordSuccess(tagOf.watch, this.#changedMs, Math.max(...this.#toldMs) - machineClockMs(0));
+      for (const [server, ms] of this.#changedMs < this.beganMs ? [] : this.#toldMs.entries()) {
+        if (ms > 0) this.serverLatencies.add(server, tagOf.watch, ms - machineClockMs(this.#changedMs));
+      }
     }
     this.#becomeIdle();
     this.begin();

@@ -13,6 +13,7 @@ import { Connections } from "./connections.ts";
 import { type Cue, machineClockMs } from "./cue.ts";
 import { isWrite, isWriteTag, operationNames } from "./operations.ts";
 import { type BenchPlan, chooseSeed, findAddedWaitMs, type Share } from "./plan.ts";
+import { ServerLatencies } from "./server_latencies.ts";
 import { Silences } from "./silences.ts";
 import { Counters, type Tick, tickMs, type WorkerEnd } from "./tick.ts";
 import { Written } from "./written.ts";
@@ -51,6 +52,7 @@ export abstract class Load implements Worker {
   protected readonly silences = new Silences();
   /** Successes by index of the server. */
   protected readonly served: Float64Array;
+  protected serverLatencies: ServerLatencies;
   protected phase: "connecting" | "warming" | "measuring" | "draining" | "ended" = "connecting";
   /** Requests left to send. */
   protected left = Infinity;
@@ -85,6 +87,7 @@ export abstract class Load implements Worker {
     this.addedWaitMs = findAddedWaitMs(plan);
     this.random = seededRandom(chooseSeed(plan, share));
     this.served = new Float64Array(plan.servers.length);
+    this.serverLatencies = new ServerLatencies(plan.servers.length);
   }
 
   /** Sends the first requests. */
@@ -158,6 +161,7 @@ export abstract class Load implements Worker {
       lastSilenceMs: elapsedMs > 0 ? Math.max(0, timedMs - doneMs) : 0,
       silencesMs: [],
       served: [...this.served],
+      serverSamples: this.serverLatencies.serialize(),
       lostConnections: this.#lost.connections,
       lostSessions: this.#lost.sessions,
       watchEvents: 0,
@@ -203,43 +207,57 @@ export abstract class Load implements Worker {
     if (nowMs >= this.#nextMs) this.advance(nowMs);
   }
 
-  /** Counts a success. @returns False if the request is outside the measurement. */
-  protected recordSuccess(tag: number, sentMs: number, nowMs: number): boolean {
+  /**
+   * Counts a success.
+   *
+   * @param server Index of the server that replied; undefined if the request involves all servers.
+   * @returns False if the request is outside the measurement.
+   */
+  protected recordSuccess(tag: number, sentMs: number, nowMs: number, server?: number): boolean {
     if (!this.#shouldCount(sentMs)) return false;
     if (this.phase === "draining") {
-      this.counters.recordWait(tag, nowMs - sentMs);
+      this.#recordWait(tag, nowMs - sentMs, server);
       if (sentMs >= this.beganMs) this.#corrections[tag]++;
     } else if (this.phase === "measuring" && sentMs < this.beganMs && this.awaitsLastReplies) {
       this.counters.recordWarmUpSuccess(tag, nowMs - sentMs);
       this.#corrections[tag]--;
-    } else this.counters.recordSuccess(tag, nowMs - sentMs);
+    } else {
+      this.counters.recordSuccess(tag, nowMs - sentMs);
+      if (server !== undefined) this.serverLatencies.add(server, tag, nowMs - sentMs);
+    }
+    if (server !== undefined) this.served[server]++;
     this.silences.addSuccess(sentMs, nowMs);
     if (isWriteTag(tag)) this.#writeSilences.addSuccess(sentMs, nowMs);
     return true;
   }
 
   /** Counts an error. @param nowMs Pass this if no reply arrived, to record the wait as a latency. */
-  protected recordFailure(tag: number, name: string, sentMs: number, nowMs?: number): void {
+  protected recordFailure(tag: number, name: string, sentMs: number, nowMs?: number, server?: number): void {
     if (!this.#shouldCount(sentMs)) return;
     this.counters.recordFailure(tag, name);
-    if (nowMs !== undefined) this.counters.recordWait(tag, nowMs - sentMs);
+    if (nowMs !== undefined) this.#recordWait(tag, nowMs - sentMs, server);
     this.#addFailure(tag, sentMs, nowMs ?? performance.now());
   }
 
   /** Counts a request that has no reply at the end of the run. */
-  protected recordUnanswered(tag: number, sentMs: number, nowMs: number): void {
+  protected recordUnanswered(tag: number, sentMs: number, nowMs: number, server?: number): void {
     if (!this.isCounting) return;
     this.#addFailure(tag, sentMs, nowMs);
     if (nowMs - sentMs < overdueMs) return;
     this.counters.recordFailure(tag, "NOTANSWERED");
-    this.counters.recordWait(tag, nowMs - sentMs);
+    this.#recordWait(tag, nowMs - sentMs, server);
   }
 
   /** Counts requests that were due but are still unsent at the end of the run. */
-  protected recordUnsent(tag: number, dueMs: number, nowMs: number, times: number): void {
+  protected recordUnsent(tag: number, dueMs: number, nowMs: number, server: number, times: number): void {
     this.#addFailure(tag, dueMs, nowMs);
     this.counters.recordFailure(tag, "NOTSENT", times);
-    this.counters.recordWait(tag, nowMs - dueMs, times);
+    this.#recordWait(tag, nowMs - dueMs, server, times);
+  }
+
+  #recordWait(tag: number, waitedMs: number, server: number | undefined, times = 1): void {
+    this.counters.recordWait(tag, waitedMs, times);
+    if (server !== undefined) this.serverLatencies.add(server, tag, waitedMs, times);
   }
 
   #addFailure(tag: number, sentMs: number, nowMs: number): void {
@@ -286,6 +304,7 @@ export abstract class Load implements Worker {
   #beginMeasuring(atMs: number): void {
     this.counters.drainTick(0);
     this.served.fill(0);
+    this.serverLatencies = new ServerLatencies(this.plan.servers.length);
     this.phase = "measuring";
     this.beganMs = atMs;
     this.left = this.share.ops ?? Infinity;

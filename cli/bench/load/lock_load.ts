@@ -106,7 +106,9 @@ export class LockLoad extends Load implements ConnectionHost {
     // Waiting is not an error while the lock changes hands, but a starved connection must show up in `max`.
     const waitedMs = nowMs - this.oldestPendingMs();
     if (nowMs - this.#handedOverMs >= overdueMs + this.addedWaitMs) {
-      for (const { askedMs } of this.#contenders) this.recordUnanswered(this.#tag, askedMs, nowMs);
+      for (const { askedMs, connection } of this.#contenders) {
+        this.recordUnanswered(this.#tag, askedMs, nowMs, connection.serverIndex);
+      }
     } else if (this.phase === "draining" && waitedMs > 0) this.counters.recordWait(this.#tag, waitedMs);
     return {
       watchEvents: this.#watchEvents * this.#countedShare,
@@ -194,12 +196,11 @@ export class LockLoad extends Load implements ConnectionHost {
   }
 
   #countHandOver({ connection, askedMs, hasHeld }: Contender, nowMs: number): void {
-    const isCounted = this.recordSuccess(this.#tag, askedMs, nowMs);
+    const isCounted = this.recordSuccess(this.#tag, askedMs, nowMs, connection.serverIndex);
     if (!this.isCounting) return;
     this.#handOvers.all++;
     // A hand-over that does not count is still no outage.
     if (!isCounted) return this.silences.addSuccess(askedMs, nowMs);
-    this.served[connection.serverIndex]++;
     this.#handOvers.counted++;
     if (!hasHeld) this.#handOvers.first++;
   }

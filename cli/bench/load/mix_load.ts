@@ -94,7 +94,7 @@ export class MixLoad extends Load implements ConnectionHost {
     this.#addToSpan(client, tag, sentMs - this.beganMs, nowMs - this.beganMs);
     this.#findWaits(connection, tag)?.[code === ErrorCode.ok ? "addSuccess" : "addFailure"](sentMs, nowMs);
     if (code !== ErrorCode.ok) this.recordFailure(tag, errorName(code), sentMs);
-    else if (this.recordSuccess(tag, sentMs, nowMs)) this.served[connection.serverIndex]++;
+    else this.recordSuccess(tag, sentMs, nowMs, connection.serverIndex);
   }
 
   onReplies(connection: BenchConnection, nowMs: number): void {
@@ -114,7 +114,7 @@ export class MixLoad extends Load implements ConnectionHost {
     this.#ledger?.onLost(connection);
     connection.forEachInFlight((tag, sentMs) => {
       if (tag === auxiliary) return;
-      this.recordFailure(tag, "CONNECTIONLOSS", sentMs, nowMs);
+      this.recordFailure(tag, "CONNECTIONLOSS", sentMs, nowMs, connection.serverIndex);
       this.#findWaits(connection, tag)?.addFailure(sentMs, nowMs);
     });
     const client = this.#getClient(connection);
@@ -177,7 +177,7 @@ export class MixLoad extends Load implements ConnectionHost {
       this.#ledger?.onLost(connection);
       connection.forEachInFlight((tag, sentMs) => {
         if (tag === auxiliary) return;
-        this.recordUnanswered(tag, sentMs, nowMs);
+        this.recordUnanswered(tag, sentMs, nowMs, connection.serverIndex);
         this.#findWaits(connection, tag)?.addFailure(sentMs, nowMs);
       });
     }
@@ -270,7 +270,7 @@ export class MixLoad extends Load implements ConnectionHost {
   #countUnsent({ connection, index, waitsSinceMs }: Client, dueBeforeMs: number, nowMs: number): void {
     const count = (dueMs: number, times: number) => {
       const tag = this.#mix.choose();
-      this.recordUnsent(tag, dueMs, nowMs, times);
+      this.recordUnsent(tag, dueMs, nowMs, connection.serverIndex, times);
       this.#findWaits(connection, tag)?.addFailure(dueMs, nowMs);
     };
     const schedule = this.#schedule;

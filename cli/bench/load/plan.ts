@@ -10,13 +10,20 @@ export type Distribution = "uniform" | "zipf";
 export interface EnsemblePlan {
   /** Number of voters. */
   readonly servers: number;
+  /** The number of voters in each site. Set only if `--servers` is a sum. */
+  readonly sites?: readonly number[];
   /** Number of observers. Set only with `--observers`. */
   readonly observers?: number;
   readonly fsyncDelayMs: number;
-  /** Added to each round trip between the servers. Set only with `--network-delay`. */
+  /** Added to each round trip between the sites, or else all servers. Set only with `--network-delay`. */
   readonly networkDelayMs?: number;
   /** `key=value` lines for the servers' zoo.cfg. */
   readonly set: readonly string[];
+}
+
+/** @returns The value of each key in `key=value` lines. */
+export function readSettings(set: readonly string[]): Map<string, string> {
+  return new Map(set.map((line) => line.split(/=(.*)/s)).map(([key, value]) => [key.trim(), value]));
 }
 
 /** @returns A `key=value` line as it may be printed. */

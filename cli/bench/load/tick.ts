@@ -1,6 +1,7 @@
 /** The reports that a worker sends. They are passed between processes as JSON. */
 import type { LedgerShare } from "./ledger.ts";
 import { type OperationName, operationNames } from "./operations.ts";
+import type { ServerSamples } from "./server_latencies.ts";
 import type { PeriodTimes } from "./silences.ts";
 import { Tally, type TallyShare } from "./tally.ts";
 
@@ -49,6 +50,7 @@ export interface WorkerEnd {
   readonly silencesMs: readonly number[];
   /** Successes by index of the server. */
   readonly served: readonly number[];
+  readonly serverSamples: readonly ServerSamples[];
   readonly lostConnections: number;
   readonly lostSessions: number;
   /** Number of watch events. Only lock loads count them. */

@@ -19,6 +19,8 @@ export class WatchLoad extends Load implements ConnectionHost {
   readonly #watchers: readonly BenchConnection[] = this.addConnections(this);
   /** Connections that have not set their watch yet, or have not had their event yet. */
   readonly #missing = new Set<BenchConnection>();
+  /** The time of the last event from each server in this round. */
+  readonly #toldMs = this.plan.servers.map(() => 0);
   #step: "resting" | "asked" | "asking" | "watching" = "resting";
 
   constructor(plan: BenchPlan, share: Share, say: (cue: Cue) => void) {
@@ -45,9 +47,11 @@ export class WatchLoad extends Load implements ConnectionHost {
   onEvent(connection: BenchConnection, nowMs: number): void {
     this.advanceOnReply(nowMs);
     this.served[connection.serverIndex]++;
-    if (this.#step !== "watching" || !this.#missing.delete(connection) || this.#missing.size > 0) return;
+    if (this.#step !== "watching" || !this.#missing.delete(connection)) return;
+    this.#toldMs[connection.serverIndex] = machineClockMs(nowMs);
+    if (this.#missing.size > 0) return;
     this.#step = "resting";
-    this.report({ kind: "told", round: this.round, atMs: machineClockMs(nowMs) });
+    this.report({ kind: "told", round: this.round, atMs: [...this.#toldMs] });
   }
 
   onLost(): void {
@@ -95,6 +99,7 @@ export class WatchLoad extends Load implements ConnectionHost {
 
   #beginStep(step: "asking" | "watching"): void {
     this.#step = step;
+    this.#toldMs.fill(0);
     for (const watcher of this.#watchers) this.#missing.add(watcher);
   }
 

@@ -2,6 +2,7 @@
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import {
   adviseOnWarmUp,
+  getSubject,
   isSlowerBy,
   isSpeedingUp,
   isTooCloseToLimit,
@@ -16,9 +17,10 @@ import { isCleanFaultRun } from "../faults.ts";
 import { pluralizeOperations } from "../goal.ts";
 import { adviseOnRareWrites, computePauseDoubt, isLowerBound } from "../outage.ts";
 import { differInTls } from "../saved_run.ts";
+import { listRequestKinds, readLatencyMs } from "../server_figures.ts";
 import { sumOf } from "../statistics.ts";
 import { describeFaults, describeOutage } from "./fault_lines.ts";
-import { appendVerb, joinWords } from "./names.ts";
+import { appendVerb, beginSentence, joinWords } from "./names.ts";
 import { formatErrorCounts, formatInteger, formatMilliseconds, formatPercent } from "./numbers.ts";
 import { describeLength, type Line, type Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
@@ -72,6 +74,7 @@ export function buildAnswer(
       style: "yellow",
       text,
     })),
+    sides.flatMap((side) => describeSites(side, sides.length > 1)).map((text) => ({ text })),
     describeSides(sides, method, report).map((text) => ({ text })),
     verdicts.flatMap((verdict) => verdict ? { text: verdict.text } : []),
     others.map(formatRuling),
@@ -79,6 +82,31 @@ export function buildAnswer(
   ];
   const shown = details.filter((lines) => lines.length > 0);
   return { answer: shown.pop() ?? [], details: shown, decision: decision ?? (report?.goal && "pass") };
+}
+
+/** @returns The median latency in each site: a sentence for reads, and one for writes. */
+function describeSites({ name, total: { sites = [] }, parameters }: Side, isNamed: boolean): string[] {
+  const { mix, connections, ensemble } = parameters;
+  const begin = (text: string) => isNamed ? `With ${name}, ${text}` : text[0].toUpperCase() + text.slice(1);
+  const sentences = listRequestKinds(mix).flatMap((kind) => {
+    const medians = sites.flatMap((figures) => {
+      const ms = readLatencyMs(figures, kind);
+      return ms === null ? [] : `${formatMilliseconds(ms)} ms in site ${figures.site}`;
+    });
+    return medians.length === 0
+      ? []
+      : begin(`the median latency of ${kind.plural} is ${joinWords(medians)}.`);
+  });
+  // With fewer connections than servers, the last servers get none.
+  const idle = sites.find(({ site, p50Ms }) =>
+    p50Ms === null && connections <= sumOf(ensemble?.sites?.slice(0, site - 1) ?? [])
+  );
+  if (idle === undefined || sentences.length === 0) return sentences;
+  const servers = ensemble!.servers + (ensemble!.observers ?? 0);
+  return [
+    ...sentences,
+    begin(`site ${idle.site} got no connection. --connections ${servers} gives each server one.`),
+  ];
 }
 
 /** @returns A summary sentence for each variant. With several variants, rates appear only in the table. */
@@ -133,14 +161,15 @@ function describeSearchCaveats({ results, goal }: Report): string {
 /** @returns Reasons to doubt a comparison, with their remedies. */
 function describeCaveats(sides: readonly Side[], verdicts: Verdicts, method: Method): string[] {
   if (sides.length === 1 || sides[0].stopped) return [];
+  const [first, ...others] = sides.map(getSubject);
   const doubts = verdicts.flatMap((verdict, at) =>
     verdict?.isDifferent && hasTrend(verdict)
-      ? `The ratio of ${sides[at + 1].name} to ${sides[0].name} had a trend, so its interval is wider.`
+      ? `The ratio of ${others[at]} to ${first} had a trend, so its interval is wider.`
       : []
   );
-  const cold = sides.filter((side) => isSpeedingUp(side, method.figure)).map(({ name }) => name);
+  const cold = sides.filter((side) => isSpeedingUp(side, method.figure)).map(getSubject);
   if (cold.length > 0) {
-    const subject = cold.length === sides.length ? "The servers" : joinWords(cold);
+    const subject = cold.length === sides.length ? "The servers" : beginSentence(joinWords(cold));
     doubts.push(
       `${subject} kept getting faster during the run, as cold servers do. ${adviseOnWarmUp(sides)}`,
     );
@@ -202,8 +231,10 @@ function judgeSlowdown(
     : sides.flatMap(describeFailures);
   if (failures.length > 0) return failures.map((text) => ["fail", text]);
   return verdicts.flatMap((verdict, at): Ruling[] => {
-    const [a, b] = source === "list" ? [sides[0].name, sides[at + 1].name] : ["A", "B"];
-    if (verdict === undefined) return [["fail", `${a} and ${b} have no comparable measurements`]];
+    const [a, b] = source === "list" ? [sides[0], sides[at + 1]].map(getSubject) : ["A", "B"];
+    if (verdict === undefined) {
+      return [["fail", `${beginSentence(a)} and ${b} have no comparable measurements`]];
+    }
     if (slowerMax === undefined) return [];
     const limit = `more than ${formatPercent(slowerMax)} slower than ${a}`;
     const [isSlower, bIs] = [isSlowerBy(verdict, slowerMax), appendVerb(b, "are", "is")];
@@ -214,17 +245,20 @@ function judgeSlowdown(
       : isTooCloseToLimit(verdict, slowerMax)
       ? `${near}, and longer runs cannot resolve such a small difference: choose another limit.`
       : suggestRemedy(sides, method);
-    return [["cannot tell", `${b} may or may not be ${limit}. ${remedy}`]];
+    return [["cannot tell", `${beginSentence(b)} may or may not be ${limit}. ${remedy}`]];
   });
 }
 
-function describeFailures({ name, results, faults }: Side): string[] {
+function describeFailures(side: Side): string[] {
+  const [{ results, faults }, subject] = [side, getSubject(side)];
   const failed = sumOf(results.map(({ all }) => all.failed));
   const errors = formatErrorCounts(results.flatMap(({ operations }) => operations));
   const missing = faults?.writes?.missing ?? 0;
   return [
-    ...failed > 0 ? [`${formatCount(failed, "request")} to ${name} failed${errors && `: ${errors}`}`] : [],
-    ...missing > 0 ? [`${name} has lost ${formatCount(missing, "acknowledged write")}`] : [],
+    ...failed > 0 ? [`${formatCount(failed, "request")} to ${subject} failed${errors && `: ${errors}`}`] : [],
+    ...missing > 0
+      ? [`${appendVerb(subject, "have", "has")} lost ${formatCount(missing, "acknowledged write")}`]
+      : [],
   ];
 }
 

@@ -1,11 +1,15 @@
-/** Says what limited a run, if the figures show it: a CPU quota, the generator, shared cores or the disk. */
+/**
+ * Says what limited a run, if the figures show it: a CPU quota, the generator, a server's main thread, shared
+ * cores or the disk.
+ */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import type { Side } from "../comparison.ts";
 import { pluralizeOperations } from "../goal.ts";
 import { workersMax } from "../load/layout.ts";
 import { causesFsyncs, isLock } from "../load/operations.ts";
+import { saturatedShare } from "../result.ts";
 import { describeThrottling, formatQuota, nameUsableCores } from "./cores.ts";
-import { joinWords } from "./names.ts";
+import { joinWords, nameProduct } from "./names.ts";
 import { formatMilliseconds } from "./numbers.ts";
 
 /** A write is disk-bound if it takes little more than two fsyncs: the one in progress, and its own. */
@@ -48,6 +52,17 @@ function findBottleneck(side: Side, sides: readonly Side[]): Bottleneck | undefi
       advice: adviseOnGenerator(side),
     };
   }
+  const { mainThread = 0 } = cpu ?? {};
+  if (mainThread >= saturatedShare && nameProduct(side).includes("Zoon")) {
+    const percent = Math.min(100, Math.round(100 * mainThread));
+    return {
+      claim: "One core limited the run",
+      evidence: `the main thread of a server used ${percent} % of a core`,
+      advice: Object.keys(side.parameters.mix).some(isServedByWorkers)
+        ? '"zoon server --workers" spreads reads over more cores.'
+        : "More cores will not speed up this load.",
+    };
+  }
   // If the servers' processes cannot be identified, they count as other work.
   const isShared = cpu?.saturated && cpu.servers !== 0 &&
     cpu.generator + (cpu.servers ?? cpu.others) >= cpu.cores / 2;
@@ -61,6 +76,11 @@ function findBottleneck(side: Side, sides: readonly Side[]): Bottleneck | undefi
     evidence: `${users} saturated ${cores}`,
     advice: "Results will differ on dedicated machines.",
   };
+}
+
+/** A `sync` is no write, but it goes to the leader like one. */
+function isServedByWorkers(operation: string): boolean {
+  return !causesFsyncs(operation) && operation !== "sync";
 }
 
 /** @returns "" if the run accepts no more workers. */

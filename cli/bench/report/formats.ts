@@ -7,12 +7,13 @@ import { plain, type Style } from "../../lib/kit/text/style.ts";
 import { type Cell, type Column, formatTableLines, type TableOptions } from "../../lib/kit/text/table.ts";
 import { wrapText } from "../../lib/kit/text/wrap_text.ts";
 import { findRoundFigures, requestFigures } from "../figures.ts";
+import { listRequestKinds, readLatencyMs } from "../server_figures.ts";
 import { maxOf } from "../statistics.ts";
-import { readListValue } from "./names.ts";
 import { formatErrorCounts } from "./numbers.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
 import type { Table } from "./tables.ts";
+import { readListValue } from "./variant_names.ts";
 import type { FaultReport } from "../faults.ts";
 
 /** @returns The text on one line, without terminal control characters. */
@@ -115,13 +116,19 @@ export function formatMarkdown(
 /**
  * @returns One line for each operation of each result, after a line of titles. Columns are added for the flag
  *   of a series, for a run that was stopped, for the comparison of a list, for the figures of a round,
- *   for TLS, and for `--network-delay`.
+ *   for TLS, for `--network-delay`, and for sites.
  */
 export function formatCsv({ results, ensembles, parameters, series, stopped, variants }: Report): string {
   const isList = results[0]?.variant !== undefined;
   const [{ tls }] = ensembles;
   const hasNetworkDelay = parameters.ensemble?.networkDelayMs !== undefined;
   const ofRounds = findRoundFigures(results);
+  const siteCount = maxOf(results.map(({ sites = [] }) => sites.length));
+  const siteColumns = listRequestKinds(parameters.mix).flatMap((kind) =>
+    Array.from({ length: siteCount }, (_, at) => (
+      { title: ["site", at + 1, kind.field ?? [], "p50_ms"].flat().join("_"), at, kind }
+    ))
+  );
   const rows = results.flatMap((result) =>
     result.operations.map((each) => {
       const { figure, value, rounds, verdict } = variants[result.variant ?? 0];
@@ -144,6 +151,10 @@ export function formatCsv({ results, ensembles, parameters, series, stopped, var
         ...tls && { tls },
         ...hasNetworkDelay &&
           { network_delay: readListValue("network-delay", result.parameters ?? parameters) },
+        ...siteCount > 0 && { servers: readListValue("servers", result.parameters ?? parameters) },
+        ...Object.fromEntries(
+          siteColumns.map(({ title, at, kind }) => [title, readLatencyMs(result.sites?.[at], kind)]),
+        ),
       };
     })
   );

@@ -3,7 +3,7 @@ import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { compare, type Method, type Side, type Verdict } from "../comparison.ts";
 import { buildAnswer } from "./answer.ts";
 import { describeBottlenecks } from "./bottleneck.ts";
-import { chartRound, chartSteps, chartVariants } from "./charts.ts";
+import { chartRound, chartSites, chartSteps, chartVariants } from "./charts.ts";
 import { appendTls, nameProduct } from "./names.ts";
 import { formatInteger, formatSeconds } from "./numbers.ts";
 import { drawHistogram, drawRateSparkline } from "./plots.ts";
@@ -21,6 +21,7 @@ import {
 } from "./presentation.ts";
 import type { Report, ReportedResult } from "./report.ts";
 import { type RequestRow, tabulateRequests, tabulateRounds, tabulateVariants } from "./tables.ts";
+import { describeListValue } from "./variant_names.ts";
 
 type Body = Pick<Presentation, "tables" | "plot" | "charts" | "remarks">;
 
@@ -39,6 +40,7 @@ export function present(sides: readonly Side[], sources: Sources, report?: Repor
   return {
     ...isPair ? describePair(sides, sources, report) : describeList(sides, sources, report!),
     ...body,
+    charts: [...chartSites(sides), ...body.charts],
     remarks: [...sources.remarks ?? [], ...new Set(sides.flatMap(warnIfInMemory)), ...body.remarks],
     ...buildAnswer(sides, verdicts, sources, report),
     bottleneck: describeBottlenecks(sides),
@@ -58,29 +60,41 @@ function presentBody(
   return report!.results.length > 1 ? presentRounds(sides[0], sources, report!) : presentRound(report!);
 }
 
-function describeList([first, ...others]: readonly Side[], { list, figure }: Sources, report: Report) {
+function describeList(sides: readonly Side[], { list, figure }: Sources, report: Report) {
+  const [first, ...others] = sides;
   const { parameters, ensembles: [{ hosts }] } = first;
   const { servers = 0, observers, fsyncDelayMs, networkDelayMs, set = [] } = parameters.ensemble ?? {};
+  const size = list === "servers" || servers === 0
+    ? "Local servers"
+    : describeListValue("servers", parameters).replace(" ", " local ");
+  const between = sides.every(({ parameters }) => parameters.ensemble?.sites) ? "sites " : "";
   const ensemble = [
-    appendTls(list === "servers" ? "Local servers" : formatCount(servers, "local server"), first),
-    ...list === "observers" || !observers ? [] : [formatCount(observers, "observer")],
+    appendTls(size, first),
+    ...list === "observers" || !observers ? [] : [describeListValue("observers", parameters)],
     ...list === "fsync-delay" || fsyncDelayMs === 0 ? [] : [`each fsync delayed by ${fsyncDelayMs} ms`],
-    ...list === "network-delay" || !networkDelayMs ? [] : [`${networkDelayMs} ms apart`],
+    ...list === "network-delay" || hasListOfDelays(sides) || !networkDelayMs
+      ? []
+      : [between + describeListValue("network-delay", parameters)],
     ...set.filter((setting) => !setting.startsWith(`${list}=`)),
   ];
-  const connections = Math.max(...[first, ...others].map(({ parameters }) => parameters.connections));
   const length = describeLength(first, figure) + (others.length > 0 ? " each, in turns" : "");
-  const load = describeLoad([first, ...others], figure, list);
+  const load = describeLoad(sides, figure, list);
   return {
     head: [`${servers === 0 ? appendTls(hosts, first) : ensemble.join(", ")}: ${load}; ${length}`],
     facts: [
-      ...report.ensembles.length === 1 ? describeServers(report, "server", connections) : [],
+      ...sides.flatMap((
+        side,
+      ) => [...list ? [["with", side.name] as const] : [], ...describeServers(side, "server")]),
       ...describeLogGrowth(report),
       ...describeFsyncs(report),
       ...describeCpuUse(report.results),
       ...describeMachine(report),
     ],
   };
+}
+
+function hasListOfDelays(sides: readonly Side[]): boolean {
+  return new Set(sides.map(({ parameters }) => parameters.ensemble?.networkDelayMs)).size > 1;
 }
 
 function describePair(sides: readonly Side[], { files, figure }: Sources, report?: Report) {
@@ -94,9 +108,7 @@ function describePair(sides: readonly Side[], { files, figure }: Sources, report
   return {
     head: [...heads, describeLoad(sides, figure) + (files ? "" : "; A and B alternating")],
     facts: [
-      ...sides.flatMap((side, at) =>
-        describeServers(side, `server ${"AB"[at]}`, side.parameters.connections)
-      ),
+      ...sides.flatMap((side, at) => describeServers(side, `server ${"AB"[at]}`)),
       ...sides.flatMap((side, at) => describeLogGrowth(side, ` ${"AB"[at]}`)),
       ...report ? describeFsyncs(report) : [],
       ...files
@@ -125,9 +137,10 @@ function presentComparison(
   if (new Set(machines).size > 1) remarks.push("A and B were measured on different machines.");
   const warmUps = sides[0].warmUps?.length ?? 0;
   if (warmUps > 0) remarks.push(`The figures leave out ${formatCount(warmUps, "round")} of warm-up.`);
+  const title = list === "servers" && hasListOfDelays(sides) ? "servers, delay" : list ?? "";
   const columns = sides.map((side, at) => ({ ...side, total: totals[at] }));
   return {
-    tables: [tabulateVariants(list ?? "", columns, verdicts)],
+    tables: [tabulateVariants(title, columns, verdicts)],
     charts: chartVariants(sides, figure),
     remarks,
   };

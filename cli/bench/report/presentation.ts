@@ -1,10 +1,12 @@
 /** The content of a report, in parts that text, Markdown and HTML can all show. */
 import { formatBytes, formatCount } from "../../lib/kit/text/quantities.ts";
-import type { Method } from "../comparison.ts";
+import type { Method, Side } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
+import { serverFigures } from "../figures.ts";
 import { causesFsyncs, hasValues, isLock, mustRunAlone, needsKeys } from "../load/operations.ts";
 import { type Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
+import { listRequestKinds, readLatencyMs } from "../server_figures.ts";
 import { sumOf } from "../statistics.ts";
 import { formatQuota } from "./cores.ts";
 import type { Chart } from "./charts.ts";
@@ -93,18 +95,28 @@ export function describeLength(
   return `stopped after ${measured}`;
 }
 
-/** @param connections The most that any variant had. If there are more servers, the last ones get none. */
+/** @returns A line for each server. If there are more servers than connections, the last ones get none. */
 export function describeServers(
-  { ensembles: [{ servers }], results }: SavedRun,
+  { ensembles: [{ servers }], total, parameters: { connections, mix } }: Side,
   label: string,
-  connections: number,
 ): Fact[] {
-  const counts = servers.map((_, at) => sumOf(results.map((result) => result.servers?.[at]?.count ?? 0)));
-  const all = servers.length > 1 ? sumOf(counts) : 0;
+  const all = servers.length > 1 ? sumOf(total.servers?.map(({ count }) => count) ?? []) : 0;
   return servers.map(({ server, mode, version = "version unknown" }, at) => {
+    const figures = total.servers?.[at];
+    const { site, count = 0 } = figures ?? {};
     const idle = at < connections ? "no request succeeded" : "got no connection";
-    const share = counts[at] === 0 ? idle : `${Math.round(100 * counts[at] / all)} % of the load`;
-    return [label, `${server}: ${[mode, version, all > 0 && share].filter(Boolean).join(", ")}`];
+    const percent = 100 * count / all;
+    const share = count === 0 ? idle : `${percent < 1 ? "under 1" : Math.round(percent)} % of the load`;
+    const latencies = listRequestKinds(mix).filter((kind) => readLatencyMs(figures, kind) !== null).map(
+      (kind) => {
+        const values = serverFigures.map(({ label, name, format }) =>
+          `${label} ${format(readLatencyMs(figures, kind, name))} ms`
+        );
+        return `${kind.plural} ${values.join(", ")}`;
+      },
+    );
+    const traits = [site && `site ${site}`, mode, version, all > 0 && share].filter(Boolean).join(", ");
+    return [label, `${server}: ${[traits, ...latencies].join("; ")}`];
   });
 }
 

@@ -12,7 +12,7 @@ import { Outcome } from "../outcome.ts";
 import type { Question } from "../question.ts";
 import { buildParameters, buildResult, type LoadParameters, type Result } from "../result.ts";
 import { orderForRound } from "../statistics.ts";
-import { namePair } from "./names.ts";
+import { namePair, type VariantNames } from "./variant_names.ts";
 
 /** The measurements of one round. For a rate search, these are the measurements of its best step. */
 export interface Round extends Measurement {
@@ -21,7 +21,7 @@ export interface Round extends Measurement {
 }
 
 /** A variant and its rounds. */
-export interface Measured extends Pick<Side, "name" | "label"> {
+export interface Measured extends VariantNames, Pick<Side, "label"> {
   readonly load: LoadPlan;
   readonly bench: Pick<Bench, "ensemble">;
   readonly rounds: Round[];
@@ -76,9 +76,14 @@ export interface Report extends Partial<Comparison> {
 }
 
 /** Aggregates the rounds of each variant. Each variant's `parameters` describe an average round. */
-export function buildSides(variants: readonly Measured[], question: Question): (Side & { round: Round })[] {
+export function buildSides(
+  variants: readonly Measured[],
+  question: Question,
+): (Side & VariantNames & { round: Round })[] {
   const parts = question.rounds.isDivided ? question.rounds.count : 1;
-  const sides = variants.map(({ name, label, load, bench: { ensemble }, rounds, warmUpRounds, failure }) => {
+  const sides = variants.map((variant) => {
+    const { name, subject, jsonName, label, load, bench: { ensemble }, rounds, warmUpRounds, failure } =
+      variant;
     const measured = rounds.slice(warmUpRounds);
     const round = joinRounds(load, measured, ensemble, question.figure);
     const ops = load.ops && Math.round(load.ops / parts);
@@ -87,6 +92,8 @@ export function buildSides(variants: readonly Measured[], question: Question): (
     const warmUps = rounds.slice(0, warmUpRounds).map(({ result }) => result);
     return {
       name,
+      subject,
+      jsonName,
       label,
       warmUps,
       warmUpsMs: rounds.map(({ outcome }) => outcome.load.warmUpMs),
@@ -100,7 +107,7 @@ export function buildSides(variants: readonly Measured[], question: Question): (
   });
   if (question.source !== "against") return sides;
   const names = namePair(sides, sides.map(({ ensembles }) => ensembles[0].hosts));
-  return sides.map((side, at) => ({ ...side, name: names[at] }));
+  return sides.map((side, at) => ({ ...side, ...names[at] }));
 }
 
 /** @returns All rounds merged into one; for rate searches, the median round. */
@@ -175,8 +182,8 @@ export function buildReport(
     ensembles: benches.map(({ ensemble }) => ensemble),
     results,
     ...series && { series: { flag: series } },
-    variants: sides.map(({ name, total, results }, at) => ({
-      name,
+    variants: sides.map(({ jsonName, total, results }, at) => ({
+      name: jsonName,
       figure,
       value: readFigure(total, figure),
       rounds: results.map((result) => readFigure(result, figure)),

@@ -17,7 +17,7 @@ import { getOwnCommand } from "../kit/self.ts";
 import { awaitWithTimeout } from "../kit/within.ts";
 import { isInMemory } from "../kit/files/emptied_directory.ts";
 import { serverPaths } from "./ensemble_directory.ts";
-import { isServing } from "../../../src/local_ensemble/server_state.ts";
+import { isLeading, isServing } from "../../../src/local_ensemble/server_state.ts";
 import type { LocalServerView } from "./control_protocol.ts";
 
 const startMaxMs = 60_000;
@@ -45,6 +45,8 @@ export class ChildEnsemble implements AsyncDisposable {
   readonly dataDir: string;
   /** The connection string. It is set by the time {@link ready} resolves. */
   hosts = "";
+  /** The id of each server that has become the leader, in order. */
+  readonly leaders: number[] = [];
   readonly #isTemporary: boolean;
   readonly #launcher: ChildProcessWithoutNullStreams;
   readonly #ended: Promise<void>;
@@ -115,6 +117,7 @@ export class ChildEnsemble implements AsyncDisposable {
       for (const { id } of event.nodes) this.#notServing.add(id);
     } else if (event.event === "node") {
       const { node: server, state, reason, cause } = event;
+      if (isLeading(state)) this.leaders.push(server);
       if (isServing(state)) this.#notServing.delete(server);
       else this.#notServing.add(server);
       if (this.#notServing.size === 0) this.#started.resolve(true);

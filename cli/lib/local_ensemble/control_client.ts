@@ -13,6 +13,7 @@ import {
   controlReply,
   type ControlRequest,
   formatControlLine,
+  type LocalServerView,
   parseControlLine,
 } from "./control_protocol.ts";
 import { launcherPidFile, launcherSocketPath } from "./ensemble_directory.ts";
@@ -67,4 +68,10 @@ function explainNoAnswer(dataDir: string, reason: "silent" | "forbidden"): CliEr
     describeSilentLauncher(`in ${dataDir}`) +
       (pid === undefined ? "" : `, or run: kill -CONT ${pid}`),
   );
+}
+
+/** @returns The state of each server; none if no launcher answers. */
+export async function fetchLocalServers(dataDir: string): Promise<readonly LocalServerView[]> {
+  const reply = await askLauncher(dataDir, { command: "status" });
+  return reply?.kind === "status" ? reply.servers : [];
 }

@@ -33,7 +33,7 @@ describe.concurrent("servers", () => {
   test("servers that received no load are named", async () => {
     const { code, out } = await bench(`-s ${await startMock(500)},127.0.0.1:1 ${brief} --ops 40`);
     expect(out).toMatch(
-      /^server +127.0.0.1:\d+: .*100 % of the load\nserver +127.0.0.1:1: .*no request succeeded$/m,
+      /^server +127.0.0.1:\d+: .*100 % of the load; reads p50 .*\nserver +127.0.0.1:1: .*no request succeeded$/m,
     );
     expect(out).toContain("127.0.0.1:1 received no load: connection refused");
     expect(code).toBe(0);
@@ -117,7 +117,7 @@ describe.concurrent("questions", () => {
     const words = `-s ${server.host}:${server.port} ${brief} --value-size 1,2m,2 --duration 60s --ticks`;
     const { code, out, err } = await bench(words);
     expect([code, out]).toEqual([1, ""]);
-    expect(err).toStartWith("zoon: --value-size 2m: cannot prepare");
+    expect(err).toStartWith("zoon: values of 2,097,152 bytes: cannot prepare");
     await server.stop();
   });
 

@@ -25,6 +25,7 @@ export const end: WorkerEnd = {
   lastSilenceMs: 0,
   silencesMs: [],
   served: [1],
+  serverSamples: [],
   lostConnections: 0,
   lostSessions: 0,
   watchEvents: 0,
@@ -63,7 +64,15 @@ export function runOf(question: Question, rounds: Round[][], servers: ServerFact
   const written = Object.assign(new Written(), { txns: 1200, bytes: 250_000 });
   const ensemble = { hosts, tls: false, servers, written, leftovers: [], temporary: undefined };
   const variants = question.variants.map(({ load, label }, at) => (
-    { name: `variant ${at + 1}`, label, load, bench: { ensemble }, rounds: rounds[at], warmUpRounds: 0 }
+    {
+      name: `variant ${at + 1}`,
+      jsonName: `variant ${at + 1}`,
+      label,
+      load,
+      bench: { ensemble },
+      rounds: rounds[at],
+      warmUpRounds: 0,
+    }
   ));
   const stopped = rounds.flat().some(({ result }) => result.stopped);
   const { report, sides } = buildReport(variants, question, { stopped });
@@ -73,5 +82,10 @@ export function runOf(question: Question, rounds: Round[][], servers: ServerFact
 /** A run of one round. */
 export function plainRunOf(outcome: Outcome, servers?: ServerFacts[]) {
   const round = { outcome, result: buildResult(outcome, servers ?? []) };
-  return runOf({ ...readQuestion({}), variants: [{ load: outcome.load, label: "A" }] }, [[round]], servers);
+  const question = readQuestion({});
+  return runOf(
+    { ...question, variants: [{ ...question.variants[0], load: outcome.load }] },
+    [[round]],
+    servers,
+  );
 }

@@ -152,7 +152,10 @@ describe("advice names only flags that the same run accepts", () => {
     const question = readQuestion({ servers: [3] });
     const outcome = outcomeOf({ sets: 10, ms: 40 });
     const { report, presentation } = runOf(
-      { ...question, variants: [{ label: "A", load: { ...question.variants[0].load, preset: "check" } }] },
+      {
+        ...question,
+        variants: [{ ...question.variants[0], load: { ...question.variants[0].load, preset: "check" } }],
+      },
       [[roundOf(outcome, { fsyncMs: 20 })]],
     );
     expect(presentation.bottleneck).toStartWith("The disk limited the sets");

@@ -9,7 +9,7 @@ import {
   type Side,
 } from "../../../../cli/bench/comparison.ts";
 import { findStudentT } from "../../../../cli/bench/estimates.ts";
-import { nameListValues, namePair } from "../../../../cli/bench/report/names.ts";
+import { namePair } from "../../../../cli/bench/report/variant_names.ts";
 import { present } from "../../../../cli/bench/report/present.ts";
 import { buildParameters, buildResult } from "../../../../cli/bench/result.ts";
 import {
@@ -59,15 +59,13 @@ test("names show what differs", () => {
     ensembles: [{ hosts: "a:1", servers: [{ server: "a:1", version }] }],
   });
   const beside = (other: ReturnType<typeof runOf>) =>
-    namePair([runOf(0), other], ["a.json", "b.json"]).join(" ");
-  expect(beside(runOf(10))).toBe("A (--fsync-delay 0) B (--fsync-delay 10ms)");
+    namePair([runOf(0), other], ["a.json", "b.json"]).map(({ name }) => name).join(" ");
+  expect(beside(runOf(10))).toBe("A (a.json) B (fsyncs 10 ms slower)");
   expect(beside(runOf(0, ["forceSync=no"]))).toBe("A (default forceSync) B (forceSync=no)");
   expect(beside(runOf(0, [], "3.8.0"))).toBe("A (Zoon 0.2.0) B (Apache ZooKeeper 3.8.0)");
   expect(beside(runOf(0))).toBe("A (a.json) B (b.json)");
-  expect(nameListValues("servers", ["3", "3"])).toEqual([
-    "3 servers (#1)",
-    "3 servers (#2)",
-  ]);
+  expect(namePair([runOf(0), runOf(10)], ["a", "b"]).map(({ jsonName }) => jsonName))
+    .toEqual(["A (--fsync-delay 0)", "B (--fsync-delay 10ms)"]);
 });
 
 describe("compare()", () => {

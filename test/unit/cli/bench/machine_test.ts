@@ -52,6 +52,14 @@ function measure({ allowed = "0-15", ofServer = allowed, busy = [], listed = 16,
   return { report, cpu: report.results[0].cpu, text: formatText(presentation), ...presentation };
 }
 
+test("a server's main thread is measured apart from its other threads", () => {
+  const path = `/proc/${serverPid}/task/${serverPid}/stat`;
+  const files = (second: number) => ({
+    [path]: `7 (zoon) S${" 0".repeat(10)} ${30 * second} ${10 * second}`,
+  });
+  expect(measure({ files }).cpu).toMatchObject({ servers: 0.7, mainThread: 0.4 });
+});
+
 describe("the cores of a run", () => {
   test("are all cores of a machine without limits", () => {
     const { text, bottleneck } = measure({ busy: [0] });

@@ -5,6 +5,7 @@ import {
   parseFaultFlag,
   parseFsyncDelay,
   parseGoalFlag,
+  parseMixFlag,
   parseSizeRange,
 } from "../../../../cli/bench/flags.ts";
 import { readQuestion } from "../../../../cli/bench/question.ts";
@@ -162,6 +163,23 @@ describe("the line on what limited the run", () => {
       "",
       "",
     ]);
+  });
+
+  test.each([
+    [
+      "get",
+      0.9,
+      "zoon-1",
+      'the main thread of a server used 90 % of a core. "zoon server --workers" spreads reads',
+    ],
+    ["set,sync", 1.01, "zoon-1", "used 100 % of a core. More cores will not speed up this load."],
+    ["get", 0.89, "zoon-1", "Shared cores"],
+    ["get", 0.95, "a1b2c3", "Shared cores"],
+  ])("with %s and a main thread at %d of a core of 3.9.7-%s says: %s", (mix, mainThread, build, line) => {
+    const outcome = outcomeOf(some, { plan: { mix: parseMixFlag(mix) } });
+    outcome.cpu = { cores: 2, busy: 2, servers: 1.5, serversKernel: 0, mainThread };
+    const servers = [{ server: "a:1", version: `3.9.7-${build}` }];
+    expect(plainRunOf(outcome, servers).presentation.bottleneck).toContain(line);
   });
 
   test("is the same in a run with faults", () => {
