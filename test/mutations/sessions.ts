@@ -6,6 +6,13 @@ const watches = "src/watch/watch_manager.ts";
 /** Sessions, their ephemerals and their watches. */
 export const sessions: readonly Mutation[] = [
   {
+    bug: "a late answer to a session's first reconnect resumes the expired session on its second one",
+    file: "src/replication/learner/learner_sessions.ts",
+    from: "isValid ? waiting?.shift() : waiting?.pop()",
+    to: "waiting?.shift()",
+    noticedBy: ["expired-between-two-reconnects"],
+  },
+  {
     bug: "a follower forwards writes of a session's old connection while a new one asks for the session",
     file: "src/replication/learner/learner_role.ts",
     from: "    if (this.sessions.isRevalidating(session.id)) return ErrorCode.sessionMoved;\n",

@@ -67,15 +67,22 @@ export class LearnerSessions {
     return this.#revalidating.size > 0 && this.#revalidating.has(id);
   }
 
-  /** REVALIDATE: the leader's answer. @param moveZxid See `Session.moveZxid`. */
+  /**
+   * REVALIDATE: the leader's answer. It names only the session, and answers can overtake each other: "valid"
+   * may wait for a commit, and "expired" does not. An expired session never becomes valid again. So "valid"
+   * belongs to the oldest client that waits, and "expired" holds for the newest. Otherwise a client that
+   * asked after the expiry would get the session back, with a new lease.
+   *
+   * @param moveZxid See `Session.moveZxid`.
+   */
   onRevalidated(id: SessionId, isValid: boolean, moveZxid?: Zxid): void {
     if (id === noSession) return this.onRenewed(new Set());
     const waiting = this.#revalidating.get(id);
-    const first = waiting?.shift();
-    if (first === undefined) return;
+    const answered = isValid ? waiting?.shift() : waiting?.pop();
+    if (answered === undefined) return;
     if (waiting!.length === 0) this.#revalidating.delete(id);
     const { clients } = this.#host;
-    const { claimant, timeoutMs } = first;
+    const { claimant, timeoutMs } = answered;
     if (claimant.isClosed) {
       // Detach the session: the client has abandoned its earlier connection, from which writes may still
       // arrive.

@@ -1,5 +1,6 @@
 /** A lock has one holder. The checker `TrustedSessionsLive` judges each of these scenarios. */
 import type { SimServer } from "../machine/sim_server.ts";
+import { reconnect } from "./bare_reconnect.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage, type StageOptions } from "./stage.ts";
 import { movingSession, usualTimes } from "./unnoticed_elections.ts";
@@ -176,6 +177,36 @@ const readsDoNotWait: Scenario = {
   },
 };
 
+const askedTwice: Scenario = {
+  name: "expired-between-two-reconnects",
+  summary:
+    "All disks stall. A holder reconnects, and asks the same server again after its session has expired",
+  run(trace) {
+    for (const workers of [0, 1]) {
+      for (const role of ["follower", "leader"]) {
+        const stage = new Stage({ trace, ...withoutHeartbeats, workers, serversWithWorkers: 3 }).start();
+        const server = role === "leader" ? stage.leader : stage.others[0];
+        const { history, servers } = stage.ensemble;
+        // Several, so that workers get both connections of some.
+        const holders = Array.from({ length: 8 }, (_, at) => {
+          const client = stage.client(server);
+          client.create(`/lock${at}`, "", true);
+          return client.session;
+        });
+        for (const { diskTimes } of servers) diskTimes.nextSyncMs = 5200;
+        for (const holder of holders) holder.submit({ kind: "setData", path: "/", data: "", version: -1 });
+        stage.pass(10);
+        for (const holder of holders) reconnect(stage, holder, server);
+        stage.until("the sessions to expire", () => holders.every(({ id }) => history.wasEndProposed(id)));
+        const attempts = holders.map((holder) => reconnect(stage, holder, server));
+        stage.ensemble.run(3000, () => attempts.some(({ isResumed }) => isResumed));
+        stage.expect(!attempts.some(({ isResumed }) => isResumed), `the ${role} resumes an expired session`);
+        stage.pass(1000).settle();
+      }
+    }
+  },
+};
+
 export const oneHolder: readonly Scenario[] = [
   patientFollower,
   cutOffLearner,
@@ -184,5 +215,6 @@ export const oneHolder: readonly Scenario[] = [
   upgradedSession,
   twoOfFive,
   longerTimeout,
+  askedTwice,
   readsDoNotWait,
 ];
