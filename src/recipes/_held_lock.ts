@@ -1,18 +1,24 @@
 import { runOutsideLocks } from "../client/async_context.ts";
-import { makeBadArgumentsError, MultiError, NoNodeError, type ZkError } from "../client/errors.ts";
+import {
+  makeBadArgumentsError,
+  MultiError,
+  NoAuthError,
+  NoNodeError,
+  type ZkError,
+} from "../client/errors.ts";
 import type { CreateOptions, DataInput, TransactionResult } from "../client/types.ts";
 import type { Transaction } from "../client/zookeeper.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { OwnNode } from "./_own_znode.ts";
 import type { RecipeSession } from "./_session.ts";
-import { restShare, type SessionLeaseHost } from "./_session_lease.ts";
+import { findEndReason, restShare, type SessionLeaseHost } from "./_session_lease.ts";
 import { LockLostError, type LossReason, NotHeldError } from "./errors.ts";
-import type { HoldOptions, Lock } from "./lock.ts";
+import type { CheckableLock, HoldOptions } from "./lock.ts";
 
 /**
  * A lock that is held by one znode. It ends when the znode is deleted, or when the session may have expired.
  */
-export class Holding implements Lock, SessionLeaseHost {
+export class Holding implements CheckableLock, SessionLeaseHost {
   readonly graceMs: number;
   readonly strict: boolean;
   readonly token: Zxid;
@@ -21,6 +27,8 @@ export class Holding implements Lock, SessionLeaseHost {
   #controller: AbortController | null = null;
   /** Why the lock ended; null while it is held. */
   #why: LossReason | "released" | null = null;
+  /** True after {@linkcode release}, also if the lock was lost before. */
+  #isReleased = false;
 
   /**
    * @param node The znode that holds the lock now.
@@ -68,7 +76,39 @@ export class Holding implements Lock, SessionLeaseHost {
     );
   }
 
+  async findLoss(): Promise<LockLostError | null> {
+    const why = await this.#findLossReason();
+    return why === null || why === "closed" ? null : new LockLostError(this.path, why);
+  }
+
+  async #findLossReason(): Promise<LossReason | null> {
+    const { zk } = this.#session;
+    if (this.#isReleased) return null;
+    if (this.#node.isGone) return "deleted";
+    if (this.#why !== null && this.#why !== "released" && this.#why !== "disconnected") return this.#why;
+    if (this.held) {
+      // The session lives, so only a delete by another client is in question. That is not worth waiting for
+      // the end of an outage.
+      return zk.state === "connected" ? await this.#askServer().catch(() => null) : null;
+    }
+    try {
+      return await this.#session.retryUntilAnswered(() => this.#askServer());
+    } catch (error) {
+      // A server refuses `exists` only for a znode that exists.
+      if (error instanceof NoAuthError) return null;
+      return findEndReason(zk) ?? "disconnected";
+    }
+  }
+
+  async #askServer(): Promise<"deleted" | null> {
+    const { zk } = this.#session;
+    if (this.#isReleased) return null;
+    const [, stat] = await Promise.all([zk.sync(this.path), zk.exists(this.path)]);
+    return stat?.czxid === this.#node.czxid ? null : "deleted";
+  }
+
   release(): Promise<void> {
+    this.#isReleased = true;
     this.#finish("released");
     return this.#node.remove();
   }

@@ -48,6 +48,11 @@ const endReasons: Readonly<Partial<Record<ClientState, LossReason>>> = {
   closed: "closed",
 };
 
+/** @returns Why the session has ended, or is ending; undefined if it may live on. */
+export function findEndReason(zk: ZooKeeper): LossReason | undefined {
+  return endReasons[zk.state] ?? (zk.leaseEndMs === -Infinity ? "closed" : undefined);
+}
+
 /** A recipe that relies on the session. */
 export interface SessionLeaseHost {
   /**

@@ -57,8 +57,8 @@ export class LockTimeoutError extends WaitTimeoutError {
 export type LossReason = "disconnected" | "expired" | "closed" | "deleted";
 
 /**
- * A lock, leadership or queue item was lost before it was released. This is the reason of its `signal` (local
- * code -10003).
+ * A lock, leadership or queue item was lost before it was released. This is the reason of its `signal`, and
+ * a lock's `run()` throws it if `work` does not watch for a loss (local code -10003).
  */
 export class LockLostError extends RecipeError {
   override name = "LockLostError";

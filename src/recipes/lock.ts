@@ -5,7 +5,7 @@ import type { Acl } from "../protocol/acl.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import type { Claim, Layout } from "./_line.ts";
-import { SelfDeadlockError } from "./errors.ts";
+import { type LockLostError, SelfDeadlockError } from "./errors.ts";
 import { checkRecipe, type OptionChecks, throwIfProblem } from "./_arguments.ts";
 import {
   findAclTypeProblem,
@@ -42,6 +42,17 @@ export interface Lock extends AsyncDisposable {
    * executes later requests of this client after it.
    */
   release(): Promise<void>;
+}
+
+/** A lock as the recipes see it. */
+export interface CheckableLock extends Lock {
+  /**
+   * Finds out whether the lock's znode was missing at the time of the call. Never rejects. If the lock is
+   * `held`, the question is sent at once and never repeated, so a release may follow without waiting.
+   *
+   * @returns Null if nobody else can have had the lock, or if this client has released it or was closed.
+   */
+  findLoss(): Promise<LockLostError | null>;
 }
 
 /** Options for holding a lock. */
@@ -130,12 +141,23 @@ export abstract class Lockable {
    * Waits for the lock, calls `work`, and releases the lock when `work` has ended.
    *
    * @returns What `work` returns.
+   * @throws {LockLostError} The lock was lost, and `work` did not watch for that: it has not used `signal`,
+   *   `token`, `multi()` or `release()`, nor seen that `held` is false. `work` has ended, so
+   *   `mayHaveHappened` is true.
    */
   async run<T>(work: (lock: Lock) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
     throwIfProblem("lock", this.path, findFunctionProblem(work, "what run() takes"));
-    const lock = await this.acquire(options);
+    const lock = await this.acquire(options) as CheckableLock;
     try {
-      return await runInScope(this.scopesOf(lock), () => work(lock));
+      const handle = noteWatching(lock);
+      const result = await runInScope(this.scopesOf(lock), () => work(handle.lock));
+      if (handle.isWatched) return result;
+      const loss = lock.findLoss();
+      // The next holder need not wait for the answer.
+      if (lock.held) void lock.release();
+      const error = await loss;
+      if (error !== null) throw Object.assign(error, { mayHaveHappened: true });
+      return result;
     } finally {
       void lock.release();
     }
@@ -147,25 +169,25 @@ export abstract class Lockable {
    * Acquires the lock.
    * @returns Null if the lock is not free and `waits` is false.
    */
-  protected abstract take(options: WaitOptions, waits: boolean): Promise<Lock | null>;
+  protected abstract take(options: WaitOptions, waits: boolean): Promise<CheckableLock | null>;
 
   /**
    * @returns The locks that this call of `run()` holds. A lock that it shares with an enclosing call is not
    *   among them: it is released when that call ends, even if this one goes on.
    */
-  protected scopesOf(lock: Lock, paths: readonly string[] = [this.path]): Scope[] {
+  protected scopesOf(lock: CheckableLock, paths: readonly string[] = [this.path]): Scope[] {
     const { zk, claim } = this;
     return paths.filter((path) => findEnclosingScopes(zk, path).length === 0)
       .map((path) => ({ zk, path, claim, lock }));
   }
 
   /** @returns A handle on the outer lock if the caller runs within its `run()`; otherwise null. */
-  protected joinOuter(): Lock | null {
+  protected joinOuter(): CheckableLock | null {
     const [scope] = findEnclosingScopes(this.zk, this.path);
     return scope === undefined ? null : this.join(scope);
   }
 
-  protected join({ claim, lock }: Scope): Lock {
+  protected join({ claim, lock }: Scope): CheckableLock {
     if (this.options.reentrant !== true) {
       const reason =
         "acquiring this lock inside its own run() would deadlock; pass the held lock along, or set reentrant";
@@ -177,8 +199,43 @@ export abstract class Lockable {
       throw new SelfDeadlockError("lock", this.path, reason);
     }
     // Only the outer call releases the lock.
-    return wrapLock(lock, { release: () => Promise.resolve() });
+    const shared = wrapLock(lock, { release: () => Promise.resolve() });
+    return Object.assign(shared, { findLoss: () => lock.findLoss() });
   }
+}
+
+/**
+ * As with an `error` event in Node, a loss is thrown only if nobody watches for it.
+ *
+ * @returns The lock to give to `work`, and whether `work` has used a member that tells of a loss or guards
+ *   against one.
+ */
+function noteWatching(lock: Lock): { readonly lock: Lock; readonly isWatched: boolean } {
+  const watch = () => {
+    handle.isWatched = true;
+    return lock;
+  };
+  const handle = {
+    isWatched: false,
+    lock: {
+      path: lock.path,
+      get token() {
+        return watch().token;
+      },
+      get held() {
+        const { held } = lock;
+        if (!held) watch();
+        return held;
+      },
+      get signal() {
+        return watch().signal;
+      },
+      multi: () => watch().multi(),
+      release: () => watch().release(),
+      [Symbol.asyncDispose]: () => watch()[Symbol.asyncDispose](),
+    },
+  };
+  return handle;
 }
 
 /** Wraps `lock`, replacing its `signal` or its `release`. */
@@ -231,7 +288,7 @@ export interface Scope {
   readonly zk: ZooKeeper;
   readonly path: string;
   readonly claim: Claim;
-  readonly lock: Lock;
+  readonly lock: CheckableLock;
 }
 
 /**

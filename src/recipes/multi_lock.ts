@@ -5,7 +5,8 @@ import { trackRemainingWait, type WaitOptions } from "./_deadline.ts";
 import { GuardedTransaction } from "./_held_lock.ts";
 import { type Claim, LockDeadline } from "./_line.ts";
 import { RecipeSession } from "./_session.ts";
-import { type Lock, Lockable, type LockOptions, type Scope } from "./lock.ts";
+import type { LockLostError } from "./errors.ts";
+import { type CheckableLock, Lockable, type LockOptions, type Scope } from "./lock.ts";
 import { Mutex } from "./mutex.ts";
 import { throwIfProblem } from "./_arguments.ts";
 import { findArrayProblem } from "../client/arguments.ts";
@@ -45,19 +46,19 @@ export class MultiLock extends Lockable {
     return null;
   }
 
-  protected override scopesOf(lock: Lock): Scope[] {
+  protected override scopesOf(lock: CheckableLock): Scope[] {
     return super.scopesOf(lock, this.#mutexes.map(({ path }) => path));
   }
 
-  protected override async take(options: WaitOptions, waits: boolean): Promise<Lock | null> {
+  protected override async take(options: WaitOptions, waits: boolean): Promise<CheckableLock | null> {
     const session = RecipeSession.of(this.zk);
     const rest = trackRemainingWait(session.clock, options);
-    const locks: Lock[] = [];
+    const locks: CheckableLock[] = [];
     try {
       for (const mutex of this.#mutexes) {
         const lock = await (waits ? mutex.acquire(rest()) : mutex.tryAcquire(rest()));
         if (lock === null) break;
-        locks.push(lock);
+        locks.push(lock as CheckableLock);
       }
       if (locks.length === this.#mutexes.length) {
         const { signal, timeoutMs = Infinity } = rest();
@@ -78,9 +79,9 @@ export class MultiLock extends Lockable {
 }
 
 /** Several held locks that act as one lock. */
-class LockSet implements Lock {
+class LockSet implements CheckableLock {
   readonly #zk: ZooKeeper;
-  readonly #locks: readonly Lock[];
+  readonly #locks: readonly CheckableLock[];
   /**
    * The zxid of a txn after all locks were taken. The locks' own tokens will not do: they tell when each
    * znode joined its line, not when it got the lock, so an earlier holder of several locks could have a
@@ -89,7 +90,7 @@ class LockSet implements Lock {
   readonly token: Zxid;
   readonly signal: AbortSignal;
 
-  constructor(zk: ZooKeeper, locks: readonly Lock[], token: Zxid) {
+  constructor(zk: ZooKeeper, locks: readonly CheckableLock[], token: Zxid) {
     this.#zk = zk;
     this.#locks = locks;
     this.token = token;
@@ -107,6 +108,11 @@ class LockSet implements Lock {
   multi(): Transaction {
     const end = () => this.signal.aborted ? this.signal.reason as ZkError : null;
     return new GuardedTransaction(this.#zk.multi(), this.#locks.map(({ path }) => path), end);
+  }
+
+  async findLoss(): Promise<LockLostError | null> {
+    const losses = await Promise.all(this.#locks.map((lock) => lock.findLoss()));
+    return losses.find((loss) => loss !== null) ?? null;
   }
 
   async release(): Promise<void> {

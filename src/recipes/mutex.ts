@@ -3,7 +3,7 @@ import type { WaitOptions } from "./_deadline.ts";
 import { checkHoldOptions, Holding } from "./_held_lock.ts";
 import { acquireInLine, type Claim, getNodeLabel, type LineRole, LockDeadline } from "./_line.ts";
 import { RecipeSession } from "./_session.ts";
-import { type Lock, Lockable, type LockOptions } from "./lock.ts";
+import { type CheckableLock, Lockable, type LockOptions } from "./lock.ts";
 
 /** A lock whose participants wait in one line below its path. */
 export class LineLock extends Lockable {
@@ -18,7 +18,7 @@ export class LineLock extends Lockable {
     return this.#role === "read" ? "shared" : "exclusive";
   }
 
-  protected override async take(options: WaitOptions, waits: boolean): Promise<Lock | null> {
+  protected override async take(options: WaitOptions, waits: boolean): Promise<CheckableLock | null> {
     const session = RecipeSession.of(this.zk);
     checkHoldOptions(session, this.path, this.options);
     const { layout = "curator", data, acl } = this.options;

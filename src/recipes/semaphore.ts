@@ -9,7 +9,7 @@ import { watchChildren } from "./_next_event.ts";
 import { type NodeLabel, OwnNode } from "./_own_znode.ts";
 import { RecipeSession } from "./_session.ts";
 import { SelfDeadlockError } from "./errors.ts";
-import { findEnclosingScopes, type Lock, Lockable, type LockOptions, type Scope } from "./lock.ts";
+import { type CheckableLock, findEnclosingScopes, Lockable, type LockOptions, type Scope } from "./lock.ts";
 
 const leaseLabel: NodeLabel = { prefix: "_c_", suffix: "-lease-", hyphens: true };
 
@@ -39,7 +39,7 @@ export class Semaphore extends Lockable {
     return "shared";
   }
 
-  protected override async take(options: WaitOptions, waits: boolean): Promise<Lock | null> {
+  protected override async take(options: WaitOptions, waits: boolean): Promise<CheckableLock | null> {
     const session = RecipeSession.of(this.zk);
     checkHoldOptions(session, this.path, this.options);
     const node = { label: getNodeLabel("curator", "lock"), acl: this.options.acl };
@@ -64,7 +64,7 @@ export class Semaphore extends Lockable {
    * Each call takes a place of its own. A nested call would wait for itself only if the calls around it have
    * all places.
    */
-  protected override joinOuter(): Lock | null {
+  protected override joinOuter(): CheckableLock | null {
     const scopes: Scope[] = findEnclosingScopes(this.zk, this.path);
     if (scopes.length < this.holdersMax) return null;
     const reason = `called within ${scopes.length} run() calls that hold all permits of this semaphore`;
@@ -72,7 +72,7 @@ export class Semaphore extends Lockable {
   }
 
   /** A nested call shares no permit, so each call counts. */
-  protected override scopesOf(lock: Lock): Scope[] {
+  protected override scopesOf(lock: CheckableLock): Scope[] {
     return [{ zk: this.zk, path: this.path, claim: this.claim, lock }];
   }
 
@@ -80,7 +80,11 @@ export class Semaphore extends Lockable {
     return childPath(this.path, "leases");
   }
 
-  async #acquirePermit(session: RecipeSession, deadline: LockDeadline, waits: boolean): Promise<Lock | null> {
+  async #acquirePermit(
+    session: RecipeSession,
+    deadline: LockDeadline,
+    waits: boolean,
+  ): Promise<CheckableLock | null> {
     const { data, acl } = this.options;
     using _kept = session.lease.keep();
     for (;;) {

@@ -35,6 +35,16 @@ function grant({ connection }: FakeSession, ahead: readonly string[] = []): stri
   return path;
 }
 
+/** Answers the check at the end of a `run()`: the lock's znode still exists. */
+async function confirm({ world, connection }: FakeSession, times = 1): Promise<void> {
+  for (let count = 0; count < times; count++) {
+    await world.settle();
+    const sync = connection.expect(OpCode.sync);
+    connection.reply(sync, { body: (writer: JuteWriter) => writer.string(sync.body.string()) });
+    connection.reply(connection.expect(OpCode.exists), { body: writeStat });
+  }
+}
+
 /** Answers the deletion of a lock's znode. */
 function giveBack({ connection }: FakeSession): void {
   connection.reply(connection.expect(OpCode.delete));
@@ -56,6 +66,24 @@ test("a free lock costs one round trip, and its release does not wait", async ()
   expect(lock.held).toBe(false);
   await world.settle();
   giveBack(session);
+});
+
+test("run() sends its check and its release together, and no check if work has the token", async () => {
+  const session = await connectFake();
+  const { world, client, connection } = session;
+  const checked = new Mutex(client, "/lock").run(() => "done");
+  await world.settle();
+  grant(session);
+  await confirm(session);
+  giveBack(session);
+  expect(await checked).toBe("done");
+  const fenced = new Mutex(client, "/lock").run(({ token }) => token);
+  await world.settle();
+  grant(session);
+  await fenced;
+  await world.settle();
+  giveBack(session);
+  expect(connection.requests).toEqual([]);
 });
 
 test("a lock that ends with its client gives no warning, though it is released while the client closes", async () => {
@@ -110,6 +138,7 @@ test("the async context does not grow if each run starts the next", async () => 
     const running = inContext(() => mutex.run(() => AsyncLocalStorage.snapshot()));
     await session.world.settle();
     grant(session);
+    await confirm(session);
     inContext = await running;
     await session.world.settle();
     giveBack(session);
@@ -128,6 +157,8 @@ test("a reentrant run that outlasts the outer one does not pass the released loc
   });
   await session.world.settle();
   grant(session);
+  await session.world.settle();
+  await confirm(session);
   const { inner } = await outer;
   onReleased();
   await session.world.settle();
@@ -171,6 +202,7 @@ test("a nested call fails instead of waiting for itself, or takes part where tha
   });
   await session.world.settle();
   grant(session);
+  await confirm(session);
   expect(await running).toEqual([true, true, true]);
   // The lock has been given back, so the next call is no nested one.
   const next = nested.acquire();
@@ -186,11 +218,13 @@ test("the write lock cannot be taken within a read lock; the read lock can be ta
   const reading = read.run(() => failure(write.acquire()));
   await session.world.settle();
   grant(session);
+  await confirm(session);
   expect((await reading).message).toContain("acquire the write lock first");
   const writing = write.run(() => read.run(({ held }) => held));
   await session.world.settle();
   giveBack(session);
   grant(session);
+  await confirm(session, 2);
   expect(await writing).toBe(true);
 });
 
@@ -207,6 +241,9 @@ test("a write lock within a read lock within the write lock shares it, and only 
   });
   await world.settle();
   const path = grant(session);
+  await confirm(session, 2);
+  await world.settle();
+  await confirm(session);
   const { innermost, isHeld, late } = await outer;
   expect([innermost, isHeld]).toEqual([path, true]);
   onReleased();

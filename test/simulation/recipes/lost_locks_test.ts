@@ -1,0 +1,146 @@
+/** What a lock's `run()` does if the lock is lost while `work` runs. */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { describe, expect, test } from "bun:test";
+import { provideAsyncContext } from "../../../src/client/async_context.ts";
+import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
+import { LockLostError } from "../../../src/recipes/errors.ts";
+import type { Lock, Lockable, LockOptions } from "../../../src/recipes/lock.ts";
+import { MultiLock } from "../../../src/recipes/multi_lock.ts";
+import { Mutex } from "../../../src/recipes/mutex.ts";
+import { ReadWriteLock } from "../../../src/recipes/read_write_lock.ts";
+import { Semaphore } from "../../../src/recipes/semaphore.ts";
+import { RecipeStage, sessionTimeoutMs } from "./lock_stage.ts";
+
+provideAsyncContext(new AsyncLocalStorage());
+
+type MakeLock = (zk: ZooKeeper, options?: LockOptions) => Lockable;
+
+const makeMutex: MakeLock = (zk, options) => new Mutex(zk, "/lock", options);
+
+/** Begins a `run()`. Its `work` calls `use`, and returns "done" once the test calls `endWork`. */
+function begin(make = makeMutex, use: (lock: Lock) => unknown = () => {}) {
+  const stage = new RecipeStage();
+  const [holder, other] = [stage.actor({ servers: [1] }), stage.actor({ servers: [2] })];
+  const gate = Promise.withResolvers<void>();
+  let path = "";
+  const run = holder.do((zk) =>
+    make(zk).run(async (lock) => {
+      path = lock.path;
+      await gate.promise;
+      await use(lock);
+      return "done";
+    })
+  );
+  stage.until("the work to begin", () => path !== "");
+  const endWork = () => void holder.do(() => gate.resolve());
+  return {
+    stage,
+    holder,
+    run,
+    endWork,
+    deleteZnode: () => stage.result(other.do((zk) => zk.delete(path))),
+    /** Ends the work. @returns The result of `run()`, or why it has lost the lock. */
+    finish(): string {
+      endWork();
+      stage.until("run() to end", () => run.isOver);
+      if (!(run.error instanceof LockLostError)) return run.result;
+      expect(run.error.mayHaveHappened).toBe(true);
+      return run.error.why;
+    },
+  };
+}
+
+describe.each<[string, MakeLock]>([
+  ["Mutex", makeMutex],
+  ["read lock", (zk, options) => new ReadWriteLock(zk, "/lock", options).read],
+  ["write lock", (zk, options) => new ReadWriteLock(zk, "/lock", options).write],
+  ["Semaphore", (zk, options) => new Semaphore(zk, "/lock", 2, options)],
+  ["MultiLock", (zk, options) => new MultiLock(zk, ["/lock", "/second"], options)],
+])("run() of a %s", (_, make) => {
+  test("rejects if the session has expired", () => {
+    const { stage, holder, finish } = begin(make);
+    stage.expire(holder);
+    expect(finish()).toBe("expired");
+  });
+
+  test("rejects if the session has expired while the program was blocked, and the client does not know yet", () => {
+    const { stage, holder, endWork, finish } = begin(make);
+    holder.process.pause();
+    stage.pass(2 * sessionTimeoutMs);
+    endWork();
+    holder.process.resume();
+    expect(finish()).toBe("expired");
+  });
+
+  test("rejects if the znode was deleted, also a moment before", () => {
+    const { deleteZnode, finish } = begin(make);
+    deleteZnode();
+    expect(finish()).toBe("deleted");
+  });
+
+  test("resolves after an outage that the session survives", () => {
+    const { stage, holder, run, endWork, finish } = begin((zk) => make(zk, { strict: true }));
+    holder.cut();
+    stage.until("the connection to end", () => holder.zk.state === "disconnected");
+    endWork();
+    expect([stage.pass(20), run.isOver][1]).toBe(false);
+    holder.heal();
+    expect(finish()).toBe("done");
+  });
+});
+
+test("run() does not wait for a server if the lock is still held", () => {
+  const { stage, holder, finish } = begin();
+  stage.server(1).kill();
+  stage.until("the connection to end", () => holder.zk.state === "disconnected");
+  expect([finish(), holder.zk.state]).toEqual(["done", "disconnected"]);
+});
+
+test("run() resolves if the replies to its check and its release are lost", () => {
+  const { holder, finish } = begin();
+  holder.loseAnswers();
+  expect(finish()).toBe("done");
+});
+
+test.each([true, false])("run() resolves after close(), which work awaits: %p", (isAwaited) => {
+  const { holder, finish } = begin(makeMutex, () => isAwaited ? holder.zk.close() : void holder.zk.close());
+  expect(finish()).toBe("done");
+});
+
+test.each<[string, (lock: Lock) => unknown]>([
+  ["signal", ({ signal }) => signal],
+  ["token", ({ token }) => token],
+  ["multi()", (lock) => lock.multi()],
+  ["release()", (lock) => lock.release()],
+  ["held, which is false", ({ held }) => held],
+])("a loss is left to work that uses %s", (_, use) => {
+  const { stage, deleteZnode, finish } = begin(makeMutex, use);
+  deleteZnode();
+  stage.pass(200);
+  expect(finish()).toBe("done");
+});
+
+test("work that has only seen that held is true does not watch for a loss", () => {
+  const { deleteZnode, finish } = begin(makeMutex, ({ held }) => expect(held).toBe(true));
+  deleteZnode();
+  expect(finish()).toBe("deleted");
+});
+
+test("an error of work stays as it is", () => {
+  const { deleteZnode, finish } = begin(makeMutex, () => Promise.reject(new RangeError("its own")));
+  deleteZnode();
+  expect(finish).toThrow("its own");
+});
+
+test("a nested run() rejects at a loss, and resolves if it outlasts the outer one", () => {
+  const stage = new RecipeStage();
+  const actor = stage.actor();
+  const mutex = new Mutex(actor.zk, "/lock", { reentrant: true });
+  const outlasting = actor.do(() => mutex.run(() => [mutex.run(() => actor.pause(500).then(() => "late"))]));
+  const [inner] = stage.result(outlasting);
+  expect(stage.result(actor.do(() => inner))).toBe("late");
+  const losing = actor.do((zk) =>
+    mutex.run((lock) => lock.signal && mutex.run(({ path }) => zk.delete(path)))
+  );
+  expect(() => stage.result(losing)).toThrow(LockLostError);
+});
