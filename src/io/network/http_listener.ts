@@ -37,7 +37,7 @@ export interface HttpListener {
   close(): void;
 }
 
-/** A silent connection is closed after this time. */
+/** A silent connection is closed after this time, unless its client waits for the server. */
 const idleSeconds = 30;
 /**
  * Pause after each chunk of a streamed response, so that clients are still served. Producing a chunk takes
@@ -64,12 +64,7 @@ export function listenHttp(host: string, port: number, service: HttpService): Ht
 
 function listenAt(hostname: string, port: number, service: HttpService): HttpListener {
   try {
-    const server = Bun.serve({
-      ...makeServeOptions(service),
-      hostname,
-      port,
-      idleTimeout: idleSeconds,
-    });
+    const server = Bun.serve({ ...makeServeOptions(service), hostname, port });
     return { port: server.port ?? port, close: () => void server.stop(true) };
   } catch (error) {
     const { code = "EADDRINUSE", message } = error as Error & { code?: string };
@@ -97,11 +92,35 @@ function makeServeOptions(service: HttpService, certificate?: PeerCertificate) {
     ...makeCommonServeOptions(() => new Response(null, { status: 500 })),
     // Only a restore has a large body. It is not held in memory, but written to the disk as it arrives.
     maxRequestBodySize: Number.MAX_SAFE_INTEGER,
-    fetch: (request: Request) => answer(service, request, certificate),
+    idleTimeout: idleSeconds,
+    fetch: (request: Request, server: Bun.Server<undefined>) =>
+      answer(service, request, (isOn) => server.timeout(request, isOn ? idleSeconds : 0), certificate),
   };
 }
 
-function answer(service: HttpService, request: Request, certificate?: PeerCertificate): Promise<Response> {
+/** Starts or stops the idle timer of a request's connection. */
+type SetIdleTimer = (isOn: boolean) => void;
+
+/**
+ * Runs the idle timer only while the server waits for the next chunk. A slow disk is not the client's fault.
+ */
+async function* readBody(body: AsyncIterable<Uint8Array>, setIdleTimer: SetIdleTimer) {
+  setIdleTimer(true);
+  for await (const chunk of body) {
+    setIdleTimer(false);
+    yield chunk;
+    setIdleTimer(true);
+  }
+  setIdleTimer(false);
+}
+
+function answer(
+  service: HttpService,
+  request: Request,
+  setIdleTimer: SetIdleTimer,
+  certificate?: PeerCertificate,
+): Promise<Response> {
+  setIdleTimer(false);
   const url = readRequestTarget(request);
   const { promise, resolve } = Promise.withResolvers<Response>();
   service.answer({
@@ -109,9 +128,10 @@ function answer(service: HttpService, request: Request, certificate?: PeerCertif
     path: url.pathname,
     parameter: (name) => url.searchParams.get(name) ?? undefined,
     header: (name) => request.headers.get(name) ?? undefined,
-    body: request.body,
+    body: request.body && readBody(request.body, setIdleTimer),
     certificate,
   }, ({ status, headers, body, stream }) => {
+    setIdleTimer(true);
     const isHead = request.method === "HEAD";
     if (isHead) stream?.stop();
     const content = isHead ? null : stream === undefined ? body : paceStream(stream);

@@ -1,8 +1,16 @@
 import { expect, test } from "bun:test";
 import { connect } from "node:net";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { type HttpListener, type HttpService, listenHttp } from "../../../../src/io/network/http_listener.ts";
+import {
+  type HttpListener,
+  type HttpService,
+  listenHttp,
+  serveHttpOnUnixSocket,
+} from "../../../../src/io/network/http_listener.ts";
 import { hasIpv6 } from "../../../kit/network/ipv6.ts";
+import { makeTempDir } from "../../../kit/processes/temporary.ts";
+import { slowTest } from "../../../kit/runner/quick_run.ts";
 
 const echo: HttpService = {
   answer: ({ method, path, parameter, header }, done) =>
@@ -70,3 +78,36 @@ test("the reply to a request that throws shows nothing of the error", async () =
   const reply = await fetch(`http://127.0.0.1:${listener.port}/`);
   expect([reply.status, await reply.text()]).toEqual([500, ""]);
 });
+
+slowTest(
+  "silent clients are closed, and clients that wait for the server are not, also on a Unix socket",
+  async () => {
+    const { promise: isReady, resolve: makeReady } = Promise.withResolvers<void>();
+    const slow: HttpService = {
+      async answer({ body }, done) {
+        const upload = body === null ? "" : await text(body).catch(() => "");
+        await isReady;
+        done({ status: 200, headers: {}, body: `got ${upload}.` });
+      },
+    };
+    const listener = listenHttp("127.0.0.1", 0, slow);
+    const path = join(makeTempDir(), "http");
+    const stop = serveHttpOnUnixSocket(path, slow);
+    const sendToBoth = (bytes: string) =>
+      Promise.all([connect(listener.port, "127.0.0.1"), connect(path)].map((socket) => {
+        socket.write(bytes);
+        return text(socket).catch(() => "");
+      }));
+    const post = "POST / HTTP/1.0\r\nContent-Length: 2\r\n\r\n";
+    try {
+      const waiting = Promise.all([sendToBoth("GET / HTTP/1.0\r\n\r\n"), sendToBoth(`${post}ab`)]);
+      expect(await Promise.all([sendToBoth(""), sendToBoth(`${post}a`)])).toEqual([["", ""], ["", ""]]);
+      makeReady();
+      const bodies = (await waiting).flat().map((reply) => reply.split("\r\n\r\n")[1]);
+      expect(bodies).toEqual(["got .", "got .", "got ab.", "got ab."]);
+    } finally {
+      listener.close();
+      stop();
+    }
+  },
+);
