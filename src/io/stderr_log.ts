@@ -101,23 +101,30 @@ function formatJsonLine(wallMs: number, level: LogLevel, message: string, fields
       ? sessionIdToHex(value)
       : value;
   }
-  return `${JSON.stringify(record)}\n`;
+  return `${escapeControlCharacters(JSON.stringify(record))}\n`;
 }
 
 /** Values that need no quotes in a text line. */
-const bareText = /^[^\s"=\x00-\x1f\x7f]+$/;
+const bareText = /^[^\s"=\p{Cc}\p{Bidi_Control}]+$/u;
 
 function formatFieldValue(value: string | number | bigint | boolean | null): string {
   if (typeof value === "bigint") return sessionIdToHex(value);
   if (typeof value !== "string") return String(value);
-  return bareText.test(value) ? value : JSON.stringify(value);
+  return bareText.test(value) ? value : escapeControlCharacters(JSON.stringify(value));
 }
 
 /**
- * Escapes control characters, which paths and clients' texts may contain, so that an event stays one line.
+ * Escapes the characters that end a line, control a terminal or reorder text. Paths and clients' texts may
+ * contain them. The escapes are JSON's, but `JSON.stringify` itself escapes only the characters below U+0020.
  */
 function escapeControlCharacters(text: string): string {
-  return text.replace(/[\x00-\x1f\x7f]/g, (char) => JSON.stringify(char).slice(1, -1));
+  return text.replace(
+    /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu,
+    (char) =>
+      char < " "
+        ? JSON.stringify(char).slice(1, -1)
+        : `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }
 
 /** At most this many bytes of lines wait for the reader of stderr. Further lines are dropped and counted. */

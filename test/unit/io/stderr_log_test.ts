@@ -51,6 +51,18 @@ describe("a text log", () => {
     expect(text).toBe('2026-11-21T01:26:19.123Z WARN  a\\nb\\u001b[31m path="/x\\n\\"=\\u0007"\n');
   });
 
+  test.each(["text", "json"] as const)(
+    "escapes C1 controls, line separators and bidi controls in %s",
+    (format) => {
+      const user = "a\x7f\x85\x9b\u2028\u2029\u202eé";
+      const text = logged({ format }, (logger) => {
+        logger.warn(user, { user });
+        logger.audit!(true, { user });
+      });
+      expect(text.split("a\\u007f\\u0085\\u009b\\u2028\\u2029\\u202eé")).toHaveLength(4);
+    },
+  );
+
   test("leaves out what is below its level", () => {
     const all = (logger: ReturnType<typeof createLogger>) => {
       logger.debug("d");
