@@ -173,6 +173,24 @@ test.skipIf(!canInstall)(
   },
 );
 
+test.skipIf(!canInstall).each([
+  ["after", `${installed}\n${installDebians("/tmp/zookeeper")}`, "/var/lib/zookeeper"],
+  ["before", `${installDebians("/tmp/zookeeper")}\n${installed}`, "/var/lib/zookeeper"],
+  ["before", `${installDebians("/tmp/zookeeper")}\n${installed}`, "/var/lib/zoon"],
+])(
+  "an id that is written to conf/myid later counts, if Debian's package came %s ours (%#)",
+  async (_, script, dataDir) => {
+    const { file } = await buildSmallPackage(debianArchitecture());
+    const { output } = onSystemCopy(`
+    deb=${file}
+    ${script}
+    echo dataDir=${dataDir} > /etc/zookeeper/conf/zoo.cfg
+    echo 7 > /etc/zookeeper/conf/myid
+    cat ${dataDir}/myid`);
+    expect(output).toEndWith("\n7\n");
+  },
+);
+
 test.skipIf(!canInstall)(
   "data that an earlier installation has left in /var/lib/zookeeper stays in use",
   async () => {
