@@ -150,6 +150,8 @@ export const timeouts = {
   report: {
     /** After this time without serving clients, a server reports the reason. */
     waitingMs: 1000,
+    /** A reason that applies again is logged again after it has lasted this long. */
+    repeatMs: 5000,
     /** An election is stuck if no vote has changed for this long. */
     stuckMs: 1000,
     /** An elected server that is not reached in this time may have a blocked port. */

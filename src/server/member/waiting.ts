@@ -15,7 +15,7 @@ import type { MemberNetwork } from "./member_network.ts";
 import { formatQuorumAddresses, PortProbes, type PortProbesOptions } from "./port_probes.ts";
 import type { ServerCore } from "../server_core.ts";
 
-/** Maximum number of log lines about one wait. */
+/** Maximum number of lines about one wait that are logged as soon as they apply. */
 const reportedMax = 16;
 
 interface FailedJoin {
@@ -47,6 +47,9 @@ export class Waiting {
   #electedMs = Infinity;
   /** The lines already logged, so that flapping connections do not repeat them. */
   readonly #reported = new Set<string>();
+  /** The line that applies now, and since when; "" if there is nothing to log. */
+  #current = { line: "", sinceMs: 0 };
+  #lastReported = "";
   /** Wall time of the start. Advice uses it to name a new directory, so the name is the same each time. */
   readonly #startMs: number;
   readonly #probes: PortProbes;
@@ -188,14 +191,22 @@ export class Waiting {
     this.#electedMs = this.#core.world.clock.monotonicMs();
   }
 
-  /** Logs what has changed. */
+  /**
+   * Logs a new reason or step at once. One that was logged before is repeated when it has lasted for a while
+   * again, since an operator follows the last line.
+   */
   onStep(): void {
     const { status } = this;
-    if (status === undefined || status.cause === "election") return;
-    const { cause, reason, has, next } = status;
+    const nowMs = this.#core.world.clock.monotonicMs();
+    const line = status === undefined || status.cause === "election" ? "" : status.reason + status.next;
+    if (line !== this.#current.line) this.#current = { line, sinceMs: nowMs };
+    if (line === "" || line === this.#lastReported) return;
+    const { cause, reason, has, next } = status!;
     if (cause === "missing servers" && this.#probes.isFirstProbeRunning) return;
-    if (this.#reported.has(reason + next) || this.#reported.size === reportedMax) return;
-    this.#reported.add(reason + next);
+    const isNew = !this.#reported.has(line) && this.#reported.size < reportedMax;
+    if (isNew) this.#reported.add(line);
+    else if (nowMs - this.#current.sinceMs < timeouts.report.repeatMs) return;
+    this.#lastReported = line;
     const isUsual = cause === "missing servers" || cause === "new ensemble" || cause === "not a member";
     const message = cause === "left behind"
       ? "The ensemble has continued without this server"
@@ -207,6 +218,7 @@ export class Waiting {
   onServing(leader: ServerId): void {
     const { clock, logger } = this.#core.world;
     this.#reported.clear();
+    this.#lastReported = "";
     this.#probes.forget();
     this.#failedJoin = null;
     this.#sinceMs = Infinity;

@@ -70,6 +70,7 @@ import { quorumLostItsData } from "./quorum_lost_its_data.ts";
 import { readErrorAtTheStart } from "./read_error_at_the_start.ts";
 import { returnedAfterRemoval } from "./returned_after_removal.ts";
 import { dnsFailures } from "./dns_failures.ts";
+import { lastAdviceApplies } from "./last_advice.ts";
 import { oneHolder } from "./one_holder.ts";
 import { sickServers } from "./sick_servers.ts";
 import { silentLeaders } from "./silent_leaders.ts";
@@ -187,6 +188,7 @@ export const scenarios: readonly Scenario[] = [
   ...unnoticedElections,
   ...silentLeaders,
   ...oneHolder,
+  lastAdviceApplies,
   ...ownCommits,
   roundTrips,
   ...dnsFailures,
