@@ -144,9 +144,16 @@ export interface DiskFile extends ReadableFile {
   fsync(): void;
 }
 
+/** The file system on which a path lies. Both numbers are Infinity if it reports no size. */
+export interface Volume {
+  readonly bytes: number;
+  /** Without the space that is reserved for root. */
+  readonly freeBytes: number;
+}
+
 /** A read-only {@link FileCall}. */
 export type ReadCall = Readonly<
-  | { op: "list" | "exists" | "sizeOf"; path: string }
+  | { op: "list" | "exists" | "sizeOf" | "spaceOf" | "volumeOf"; path: string }
   | { op: "open"; path: string; mode: "read" }
   | { op: "size"; file: FileHandle }
   | { op: "read"; file: FileHandle; target: Uint8Array; position: number }
@@ -185,6 +192,8 @@ export interface CallResults {
   list: string[];
   exists: boolean;
   sizeOf: number;
+  spaceOf: number;
+  volumeOf: Volume;
   open: FileHandle;
   size: number;
   read: number;
@@ -200,6 +209,9 @@ export interface DiskReader {
   exists(path: string): boolean;
   /** @returns File length in bytes. */
   sizeOf(path: string): number;
+  /** @returns The bytes that a file takes on its volume. For a sparse file, that is less than its length. */
+  spaceOf(path: string): number;
+  volumeOf(path: string): Volume;
   open(path: string, mode: "read"): ReadableFile;
 }
 

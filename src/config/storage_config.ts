@@ -1,4 +1,5 @@
 import { type ConfigInput, makeWarning } from "./config_input.ts";
+import { diskKeys } from "./key_rows/disk.ts";
 import type { KnownKey } from "./keys.ts";
 
 /** Settings of txn log and snapshots. */
@@ -103,6 +104,11 @@ export interface PurgeConfig {
 }
 
 const hourMs = 3_600_000;
+
+export const purgeDefaults = {
+  keepSnapshots: diskKeys["autopurge.snapRetainCount"].default,
+  everyMs: diskKeys["autopurge.purgeInterval"].default,
+};
 
 /** Unlike Apache, Zoon purges by default. */
 function buildPurge(input: ConfigInput): PurgeConfig | undefined {

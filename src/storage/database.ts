@@ -24,6 +24,8 @@ import { ServerLog, type ServerLogEffects, type ServerLogOptions } from "./log/s
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
 import { Snapshotter } from "./snapshots/snapshotter.ts";
+import { markOldFilesAsKept } from "./snapshots/keep_old_files.ts";
+import { findLogBytesMax } from "./snapshots/volume_space.ts";
 import type { LoadedSnapshot } from "./recovery/recovery.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
@@ -123,6 +125,8 @@ export class Database {
       compression,
       packer: options.packerFor(compression),
       withLastZxid: storage.serializeLastProcessedZxid,
+      purge: storage.purge,
+      isServing: () => this.#use.name === "serving",
       schedule: (work) => steps.run(work),
       whenLogged: (onEnd) => {
         if (this.log.isBusy && tree.lastProcessedZxid > this.log.loggedZxid) this.log.add({ onEnd });
@@ -158,6 +162,10 @@ export class Database {
       onFatal: (error) => effects.onFatal(error),
       onFirstTxn: (zxid, bytes, start) =>
         history.onEpoch(epochOf(zxid), this.#lastZxid, fingerprintTxn(bytes, start)),
+      findLogBytesMax: () => {
+        const { volumeBytes } = this.survey;
+        return volumeBytes === null ? Infinity : findLogBytesMax(volumeBytes, tree.bytes);
+      },
       onSnapshotWanted: () => this.snapshots.take(),
     });
     this.#truncAndSnap = new TruncAndSnap({
@@ -182,7 +190,7 @@ export class Database {
       findSnapshotZxidMax: () =>
         Math.max(tree.lastProcessedZxid, this.log.lastZxid, makeZxid(this.currentEpoch, 0)),
     });
-    this.survey = new FileSurvey(options, () => this.log.loggedZxid, this.#needed);
+    this.survey = new FileSurvey(options, () => this.log.loggedZxid, this.#needed, storage.purge);
   }
 
   /** The epoch in which this server last followed or led. */
@@ -260,9 +268,10 @@ export class Database {
    * @throws {RecoveryError | CorruptLogError | DiskError}
    */
   load(disk: Disk, beforeFirstSnapshot?: () => void): Recovered {
-    const { config: { ensemble }, dirs, logger, trace } = this.#options;
+    const { config: { ensemble, storage }, dirs, logger, trace } = this.#options;
     this.#isDeclaredNew = prepareDataDirectory({ disk, dirs, logger, isMember: ensemble !== undefined });
     const recovered = this.#read();
+    runNow(disk, markOldFilesAsKept(dirs, storage.purge));
     runNow(disk, this.#makeDurable(recovered, beforeFirstSnapshot));
     if (ensemble === undefined) return recovered;
     const [epochs, isAcceptedKnown] = [this.#epochs.planned, this.#isAcceptedKnown];
@@ -479,8 +488,7 @@ export class Database {
 
   #takeStartSnapshot(): void {
     if (this.#txnsReplayed === 0 || this.snapshots.last !== undefined) return;
-    const { snapshotEveryTxns, purge } = this.#options.config.storage;
-    this.snapshots.takeAfterReplay(this.#txnsReplayed < snapshotEveryTxns / 2 && purge !== undefined);
+    this.snapshots.takeAfterReplay(this.#txnsReplayed < this.#options.config.storage.snapshotEveryTxns / 2);
   }
 
   endServing(): void {

@@ -55,6 +55,9 @@ export const syncMarkerName = ".zoon.doubt";
 /** Name of the file that names the interim snapshot: see interim_snapshots.ts. */
 export const interimHintName = ".zoon.interim";
 
+/** Name of the file that turns the default purge off: see keep_old_files.ts. */
+export const keepOldFilesName = "keepOldFiles";
+
 /** @returns The temporary name that a file has until it is complete. */
 export function partialName(name: string): string {
   return `.${name}${partialEnding}`;

@@ -1,9 +1,12 @@
 import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "./data_dirs.ts";
 import { DiskQueue, type DiskWork, fileCall, type ReadWork } from "./disk_work.ts";
-import { joinPath, listByZxidInSteps } from "./file_names.ts";
+import { listByZxidInSteps } from "./file_names.ts";
+import { addFileSizes } from "./file_sizes.ts";
 import { findReplacedDirectories } from "./recovery/moved_files.ts";
-import { DiskError } from "../base/disk.ts";
+import type { PurgeConfig } from "../config/server_config.ts";
+import { areOldFilesKept } from "./snapshots/keep_old_files.ts";
+import { mayPurgeEarly, type VolumeBytes } from "./snapshots/volume_space.ts";
 import type { NeededFiles } from "./needed_files.ts";
 
 /** Pause between two scans of the data directories, in ms: a minimum, plus some time for each file. */
@@ -24,7 +27,10 @@ export class FileSurvey {
   firstLoggedZxid: Zxid = 0;
   /** Directories of old data that may be removed to make room, the newest first. */
   replacedDirectories: readonly string[] = [];
+  /** Null until they are read, and if no purge would follow a snapshot: see `volume_space.ts`. */
+  volumeBytes: VolumeBytes | null = null;
   readonly #dirs: DataDirs;
+  readonly #purge: PurgeConfig | undefined;
   readonly #queue: DiskQueue;
   #files = 0;
   #lastMs = -Infinity;
@@ -36,7 +42,9 @@ export class FileSurvey {
     { disk, dirs }: DataFiles,
     loggedZxid: () => Zxid,
     needed: Pick<NeededFiles, "look" | "hasWork">,
+    purge?: PurgeConfig,
   ) {
+    this.#purge = purge;
     this.#needed = needed;
     this.#loggedZxid = loggedZxid;
     this.#dirs = dirs;
@@ -53,7 +61,17 @@ export class FileSurvey {
     this.#lastZxid = zxid;
     this.#lastMs = nowMs;
     this.#queue.add(this.#needed.look());
+    this.#queue.add(this.#readVolumes());
     this.#queue.add(this.#scanDirectories());
+  }
+
+  *#readVolumes(): DiskWork {
+    const [dirs, purge] = [this.#dirs, this.#purge];
+    if (!mayPurgeEarly(purge)) return;
+    this.volumeBytes = (yield* areOldFilesKept(dirs, purge)) ? null : {
+      snapshots: (yield* fileCall({ op: "volumeOf", path: dirs.snapshots })).bytes,
+      logs: (yield* fileCall({ op: "volumeOf", path: dirs.logs })).bytes,
+    };
   }
 
   *#scanDirectories(): DiskWork {
@@ -66,16 +84,8 @@ export class FileSurvey {
   }
 
   *#addSizes(directory: string): ReadWork<number> {
-    let bytes = 0;
-    for (const name of yield* fileCall({ op: "list", path: directory })) {
-      try {
-        bytes += yield* fileCall({ op: "sizeOf", path: joinPath(directory, name) });
-      } catch (error) {
-        // The file was purged or renamed meanwhile.
-        if (!(error instanceof DiskError)) throw error;
-      }
-      this.#files++;
-    }
+    const { files, bytes } = yield* addFileSizes(directory, "sizeOf");
+    this.#files += files;
     return bytes;
   }
 }

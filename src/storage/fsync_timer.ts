@@ -110,7 +110,8 @@ function pickSlowerCall(running: TimedCall | undefined, ended: SlowCall | undefi
 }
 
 function directoryOf(call: FileCall): string {
-  return call.op === "fsyncDirectory" || call.op === "list" ? call.path : parentOf(pathOf(call));
+  const isForDirectory = call.op === "fsyncDirectory" || call.op === "list" || call.op === "volumeOf";
+  return isForDirectory ? call.path : parentOf(pathOf(call));
 }
 
 /** Removals do not count: no write waits for the removal of an old log. */

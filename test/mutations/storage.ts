@@ -2,6 +2,20 @@ import { listMutations, type Mutation } from "./mutation.ts";
 
 /** Log, snapshots, epoch files and recovery. */
 export const storage: readonly Mutation[] = [
+  ...listMutations("src/storage/snapshots/snapshotter.ts", "test/unit/storage/disk_space_test.ts", {
+    "the default purge removes what Apache has kept": [
+      "    if (yield* areOldFilesKept(dirs, config)) return;\n",
+      "",
+    ],
+    "each snapshot is followed by a purge, also on an empty volume": [
+      '    if (cause === "space" && !(yield* isShortOfSpace(dirs))) return;\n',
+      "",
+    ],
+  }),
+  ...listMutations("src/storage/snapshots/volume_space.ts", "test/unit/storage/disk_space_test.ts", {
+    "a volume that others have filled brings early snapshots": ["volumes.logs / 16", "0"],
+    "a small volume shortens the history that snapRetainDays keeps": [" && !purge.keepMs", ""],
+  }),
   {
     bug: "a server votes with txns that it read and never fsynced",
     file: "src/storage/database.ts",

@@ -100,6 +100,8 @@ export interface Parameters {
   readonly committedTxnsKept: number;
   readonly snapshotSizeFactor: number;
   readonly purgeEveryMs: number;
+  /** The size that each disk reports; 0 for none. A small one brings early snapshots and purges. */
+  readonly volumeKb: number;
   readonly clients: number;
   readonly thinkMs: number;
   readonly depth: number;
@@ -267,8 +269,10 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   // With both, a server could lose the very files that show the other loss.
   if (faults.damageDisk === 0) faults.deleteFiles = chance.pick([0, 0, 20, 80]);
   faults.lostAck = chance.pick([0, 30, 100]);
+  const volumeKb = drawn.purgeEveryMs > 0 ? chance.pick([0, 128, 1024]) : 0;
   return {
     ...drawn,
+    volumeKb,
     restsAtHealing,
     depth: holdsMuch ? 5 : drawn.depth,
     sessionTicks: Math.max(holdsMuch ? 20 : usualTicks, shortestTicks),

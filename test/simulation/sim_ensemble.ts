@@ -340,6 +340,7 @@ export class SimEnsemble {
       config: (disk) => this.tune(id, readConfig(disk, id, parameters)),
       events: this.#serverEvents,
     });
+    server.disk.volumeBytes = parameters.volumeKb * 1024 || Infinity;
     installConfig(server, parameters);
     return server;
   }

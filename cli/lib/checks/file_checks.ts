@@ -1,14 +1,19 @@
-import { statfsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { LogFields } from "../../../src/base/log.ts";
 import { describeConfigProblem } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
-import type { ServerConfig } from "../../../src/config/server_config.ts";
+import type { PurgeConfig, ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { formatLogFields } from "../../../src/io/stderr_log.ts";
-import { runNow } from "../../../src/storage/disk_work.ts";
+import { readNow } from "../../../src/storage/disk_work.ts";
 import { parseZxidFromName } from "../../../src/storage/file_names.ts";
+import {
+  areOldFilesKept,
+  findKeepOldFilesPath,
+  needsKeepOldFiles,
+} from "../../../src/storage/snapshots/keep_old_files.ts";
 import { findPurgeableFiles } from "../../../src/storage/snapshots/purge.ts";
 import { collectConfigSources } from "../server_config/config_sources.ts";
 import { checkData } from "./data_checks.ts";
@@ -23,6 +28,7 @@ import { checkUser } from "./user_checks.ts";
 import { checkNetwork } from "./network_checks.ts";
 import { checkListedPorts } from "./open_port_checks.ts";
 import { checkMembers } from "./member_checks.ts";
+import { dataDirsOf } from "../server_data/load_data.ts";
 import { findDataNearConfig } from "../server_data/data_near_config.ts";
 import { findRunningServerPid } from "../server_data/data_user.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
@@ -174,8 +180,15 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   const size = formatBytes(snapshots.bytes + logs.bytes);
   const files = `${formatCount(snapshots.count, "snapshot")} and ${formatCount(logs.count, "log")}`;
   const usage = `${files} take ${size}`;
+  const marker = findKeepOldFilesPath(dataDirsOf(config));
   if (storage.purge === undefined) {
     add("warning", `old files are never removed: ${usage}`, "autopurge.purgeInterval=1");
+  } else if (keepsOldFiles(config, storage.purge)) {
+    add(
+      "warning",
+      `old files are never removed, as with Apache: ${usage}`,
+      `set autopurge.purgeInterval=1 to remove them each hour. Without that key, ${marker} keeps them`,
+    );
   } else if (countSurplusSnapshots(config, snapshots.count) > surplusSnapshotsMax) {
     add(
       "warning",
@@ -193,7 +206,7 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
         path,
       );
     }
-    const free = readFreeDiskBytes(directory);
+    const free = ignoreDiskError(() => nodeDisk.volumeOf(findExistingAncestor(directory)).freeBytes);
     if (free === undefined || free >= needed) continue;
     add(
       "error",
@@ -216,18 +229,21 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   }
 }
 
+/** True if `keepOldFiles` turns the purge off, or will do so from the next start on. */
+function keepsOldFiles(config: ServerConfig, purge: PurgeConfig): boolean {
+  return [areOldFilesKept, needsKeepOldFiles].some((check) =>
+    ignoreDiskError(() => readNow(nodeDisk, check(dataDirsOf(config), purge)))
+  );
+}
+
 /** @returns The number of snapshots that the configuration does not keep. */
-function countSurplusSnapshots(
-  { storage: { dataDir, dataLogDir, purge } }: ServerConfig,
-  count: number,
-): number {
-  const { keepSnapshots: keep, keepMs } = purge!;
+function countSurplusSnapshots(config: ServerConfig, count: number): number {
+  const { keepSnapshots: keep, keepMs } = config.storage.purge!;
   // Only the logs tell which snapshots a time keeps, and reading them may take long.
   if (keepMs === undefined || count - keep <= surplusSnapshotsMax) return count - keep;
-  const [snapshots, logs] = [dataDir, dataLogDir].map((directory) => join(directory, "version-2"));
   const nowMs = Date.now();
   const rules = { keep, sinceMs: nowMs - keepMs, nowMs };
-  const paths = ignoreDiskError(() => runNow(nodeDisk, findPurgeableFiles({ snapshots, logs }, rules))) ?? [];
+  const paths = ignoreDiskError(() => readNow(nodeDisk, findPurgeableFiles(dataDirsOf(config), rules))) ?? [];
   return paths.filter((path) => parseZxidFromName(basename(path), "snapshot") !== null).length;
 }
 
@@ -258,13 +274,4 @@ function findOldMovedDirectories(directory: string): string[] {
 /** A server that has never run has no data yet, so a directory that cannot be read counts as empty. */
 function listDirectory(directory: string): string[] {
   return ignoreDiskError(() => nodeDisk.list(directory)) ?? [];
-}
-
-function readFreeDiskBytes(directory: string): number | undefined {
-  try {
-    const { bavail, bsize } = statfsSync(findExistingAncestor(directory));
-    return bavail * bsize;
-  } catch {
-    return undefined;
-  }
 }

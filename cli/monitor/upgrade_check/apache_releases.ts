@@ -17,9 +17,13 @@ export function isBefore(version: string, ...releases: string[]): boolean {
   return (major - firstMajor || minor - firstMinor || patch - firstPatch) < 0;
 }
 
+export const purgeChange =
+  "Zoon removes old snapshots and logs every hour by default, unless its first start finds more than three snapshots. " +
+  "If a script of yours removes them, remove that script, and set autopurge.purgeInterval=1 instead";
+
 /** Differences between Apache's server and Zoon with the same zoo.cfg. */
 export const changesFromApache: readonly string[] = [
-  "Old snapshots and logs are removed every hour: autopurge.purgeInterval is 1 by default, not 0",
+  purgeChange,
   "JVM settings such as -Xmx have no effect",
   "There is no JMX, and Java agents are not loaded: for Prometheus set metricsProvider.className",
 ];

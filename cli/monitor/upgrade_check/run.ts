@@ -23,7 +23,7 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { expandServerNames, readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { collectConfigSources } from "../../lib/server_config/config_sources.ts";
 import { adviseOnEmptySnapshot } from "../../lib/server_data/server_storage.ts";
-import { whitelistChange } from "./apache_releases.ts";
+import { purgeChange, whitelistChange } from "./apache_releases.ts";
 import { judgeCharset } from "./charset.ts";
 import { checkLogins } from "./logins.ts";
 import { observerMasterAdvice, planUpgrade, snapshotOnlyAdvice, type UpgradePlan } from "./plan.ts";
@@ -178,9 +178,11 @@ function hasZoonRun(config: ServerConfig): boolean {
 }
 
 function listChangesOfRelease(config: ServerConfig): string[] {
-  if (hasZoonRun(config)) return [];
+  if (hasZoonRun(config) || config.configFile === undefined) return [];
   const hasWhitelist = Object.keys(config.settings).some((key) => key.endsWith("4lw.commands.whitelist"));
-  return config.configFile === undefined || hasWhitelist ? [] : [whitelistChange];
+  const { purge } = config.storage;
+  const hasPurgeInterval = purge === undefined || purge.isConfigured;
+  return [...hasPurgeInterval ? [] : [purgeChange], ...hasWhitelist ? [] : [whitelistChange]];
 }
 
 /**

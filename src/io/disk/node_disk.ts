@@ -28,6 +28,9 @@ import {
   rmdir,
   rmdirSync,
   stat,
+  statfs,
+  statfsSync,
+  type StatsFs,
   statSync,
   unlink,
   unlinkSync,
@@ -43,6 +46,7 @@ import {
   type DiskFile,
   type FileCall,
   type OpenMode,
+  type Volume,
   type WriteCall,
 } from "../../base/disk.ts";
 import { DriveFlush, fullFsync } from "./drive_flush.ts";
@@ -76,6 +80,8 @@ const verbs: Readonly<Record<FileCall["op"], string>> = {
   list: "listing",
   exists: "looking for",
   sizeOf: "reading the size of",
+  spaceOf: "reading the size of",
+  volumeOf: "reading the size of the volume of",
   size: "reading the size of",
   open: "opening",
   read: "reading",
@@ -92,6 +98,15 @@ const verbs: Readonly<Record<FileCall["op"], string>> = {
   remove: "removing",
   removeDirectory: "removing",
 };
+
+/** The unit of `Stats.blocks`, on every file system. */
+const statBlockBytes = 512;
+
+/** Some FUSE file systems report 0 blocks. */
+function readVolume({ blocks, bavail, frsize }: StatsFs): Volume {
+  if (blocks === 0) return { bytes: Infinity, freeBytes: Infinity };
+  return { bytes: blocks * frsize, freeBytes: bavail * frsize };
+}
 
 type Done = (error: Error | null, result?: unknown) => void;
 
@@ -132,6 +147,8 @@ export const nodeDisk: Disk = {
       "blocking",
     ),
   sizeOf: (path) => attempt(path, verbs.size, () => statSync(path).size),
+  spaceOf: (path) => attempt(path, verbs.spaceOf, () => statSync(path).blocks * statBlockBytes),
+  volumeOf: (path) => attempt(path, verbs.volumeOf, () => readVolume(statfsSync(path))),
   rename: (from, to) => attempt(from, verbs.rename, () => renameSync(from, to)),
   remove: (path) => attempt(path, verbs.remove, () => unlinkSync(path)),
   removeDirectory: (path) => attempt(path, verbs.remove, () => rmdirSync(path)),
@@ -166,6 +183,10 @@ function startPathCall(call: Extract<FileCall, { path: string }>, done: Done): v
       return access(path, (error) => error && !isMissing(error) ? done(error) : done(null, !error));
     case "sizeOf":
       return stat(path, (error, stats) => done(error, stats?.size));
+    case "spaceOf":
+      return stat(path, (error, stats) => done(error, stats?.blocks * statBlockBytes));
+    case "volumeOf":
+      return statfs(path, (error, stats) => error ? done(error) : done(null, readVolume(stats)));
     case "open":
       return open(
         path,

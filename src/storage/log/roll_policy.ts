@@ -6,6 +6,8 @@ export interface RollLimits {
   readonly snapCount: number;
   /** Bytes of txns (`snapSizeLimitInKb`). 0 or less means no limit. */
   readonly snapSizeLimitBytes: number;
+  /** A second limit for the bytes of txns, which may change at any time. Default: none. */
+  findLogBytesMax?(): number;
 }
 
 /**
@@ -17,7 +19,8 @@ export class RollPolicy {
   readonly #limits: RollLimits;
   readonly #random: Random;
   #txnsMax = 0;
-  #bytesMax = 0;
+  /** The part of a limit in bytes at which a snapshot is due. `0.5 <= bytesShare < 1` */
+  #bytesShare = 0;
 
   constructor(limits: RollLimits, random: Random) {
     this.#limits = limits;
@@ -28,9 +31,8 @@ export class RollPolicy {
   /** Draws new random limits. Call it after every new file. */
   randomizeLimits(): void {
     const halfCount = Math.floor(Math.max(2, this.#limits.snapCount) / 2);
-    const halfBytes = Math.floor(this.#limits.snapSizeLimitBytes / 2);
     this.#txnsMax = halfCount + randomBelow(this.#random, halfCount);
-    this.#bytesMax = halfBytes > 0 ? halfBytes + randomBelow(this.#random, halfBytes) : Infinity;
+    this.#bytesShare = 0.5 + randomBelow(this.#random, 500) / 1000;
   }
 
   /**
@@ -38,7 +40,12 @@ export class RollPolicy {
    * @param logBytes Their size. Apache also counts the preallocated zeros, and may roll at each write.
    */
   isDue(txns: number, logBytes: number): boolean {
-    return txns > this.#txnsMax || logBytes > this.#bytesMax;
+    const { snapSizeLimitBytes, findLogBytesMax } = this.#limits;
+    const bytesMax = Math.min(
+      snapSizeLimitBytes > 0 ? snapSizeLimitBytes : Infinity,
+      findLogBytesMax?.() ?? Infinity,
+    );
+    return txns > this.#txnsMax || logBytes > this.#bytesShare * bytesMax;
   }
 
   /** @returns True if the log is at least halfway to the txn count or size at which a snapshot is due. */

@@ -23,6 +23,8 @@ export interface ServerLogEffects extends Pick<LogEffects, "onDurable" | "onRefu
    * `bytes[start]`.
    */
   onFirstTxn(zxid: Zxid, bytes: Uint8Array, start: number): void;
+  /** @returns The bytes of txns after which the size of the volume makes a snapshot due. */
+  findLogBytesMax(): number;
   onSnapshotWanted(): void;
   /** A {@link LogStep} has ended. */
   onStepEnd(): void;
@@ -298,6 +300,7 @@ export class ServerLog implements LogEffects {
       rollPolicy: new RollPolicy({
         snapCount: storage.snapshotEveryTxns,
         snapSizeLimitBytes: storage.snapshotEveryBytes ?? 0,
+        findLogBytesMax: () => this.#effects.findLogBytesMax(),
       }, random),
       preallocBytes: storage.logPreallocateBytes,
       forceSync: storage.forceSync,

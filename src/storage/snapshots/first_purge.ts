@@ -1,16 +1,17 @@
 /**
  * Decides when a server purges for the first time after a start.
  *
- * If zoo.cfg asks for purges, that is at once, as in Apache. But Zoon also purges by default, and Apache does
- * not: an operator who comes from there may count on old files. So the first time that a start finds some,
- * they stay for an hour, and the log names them. The file `.zoon.purge` in the data directory has the end of
- * that hour, so that restarts do not put it off.
+ * If zoo.cfg asks for purges, that is at once, as in Apache. But Zoon also purges by default, and an operator
+ * may not expect that. So the first time that a start finds old files, they stay for an hour, and the log
+ * names them. The file `.zoon.purge` in the data directory has the end of that hour, so that restarts do not
+ * put it off. A volume that runs short of space does not wait for that hour: see `volume_space.ts`.
  */
 import { DiskError } from "../../base/disk.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { joinPath, parentOf } from "../file_names.ts";
 import { overwriteFile, readTextInSteps } from "../small_files.ts";
+import { areOldFilesKept, findKeepOldFilesPath } from "./keep_old_files.ts";
 import { findPurgeableFiles, type PurgeRules } from "./purge.ts";
 import type { DiskWork } from "../disk_work.ts";
 
@@ -26,6 +27,14 @@ export function* computeFirstPurgeDelay(
 ): DiskWork<number> {
   if (config.isConfigured) return soonMs;
   try {
+    if (yield* areOldFilesKept(dirs, config)) {
+      logger.warn(
+        "Old snapshots and txn logs are never removed, as with Apache ZooKeeper. " +
+          "To remove them each hour, set autopurge.purgeInterval=1",
+        { file: findKeepOldFilesPath(dirs) },
+      );
+      return graceMs;
+    }
     const files = yield* findPurgeableFiles(dirs, rules);
     if (files.length === 0) return graceMs;
     const inMs = Math.min(graceMs, (yield* findGracePeriodEnd(dirs, rules.nowMs)) - rules.nowMs);

@@ -9,11 +9,13 @@ import { attempt, DiskQueue, type DiskWork, fileCall, runLater } from "../disk_w
 import { type Compression, joinPath, snapshotName } from "../file_names.ts";
 import { computeFirstPurgeDelay } from "./first_purge.ts";
 import { removeHintFor, replaceInterimSnapshot } from "./interim_snapshots.ts";
+import { areOldFilesKept } from "./keep_old_files.ts";
 import { purgeFiles, type PurgeRules } from "./purge.ts";
 import { SnapshotExport } from "./snapshot_export.ts";
 import { ReceivedSnapshot, type ReceivedSnapshotOptions } from "./received_snapshot.ts";
 import type { SnapshotPacker } from "./snapshot_file.ts";
 import { SnapshotWriter } from "./snapshot_writer.ts";
+import { isShortOfSpace, mayPurgeEarly } from "./volume_space.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import type { MemoryBudget } from "../../base/memory_budget.ts";
 
@@ -26,6 +28,10 @@ export interface SnapshotterOptions extends DataFiles {
   readonly compression: Compression;
   readonly packer: SnapshotPacker | null;
   readonly withLastZxid: boolean;
+  /** Undefined if purges are off. */
+  readonly purge: PurgeConfig | undefined;
+  /** False between two roles. A snapshot is then followed by no purge: a repair may need the old files. */
+  isServing(): boolean;
   /** See SnapshotWriterOptions. */
   schedule(work: () => void): void;
   whenLogged?(done: (error: DiskError | null) => void): void;
@@ -44,6 +50,9 @@ export interface LastSnapshot {
   readonly timeMs: number;
 }
 
+/** A purge is due by its interval, or follows a snapshot if the volume is short of space. */
+type PurgeCause = "interval" | "space";
+
 /** The pause after a failed snapshot doubles from the first of these values to the second, in ms. */
 const pauseMsMin = 10_000;
 const pauseMsMax = 600_000;
@@ -53,7 +62,8 @@ export class Snapshotter {
   readonly #options: SnapshotterOptions & ReceivedSnapshotOptions;
   readonly #purges: DiskQueue;
   #isPurgeWanted = false;
-  #isPurging = false;
+  /** The purges that are running or queued. */
+  readonly #pendingPurges = new Set<PurgeCause>();
   /** Why the last snapshot could not be written; null if it was written. */
   error: DiskError | null = null;
   /** The newest complete snapshot since the start; undefined before the first. */
@@ -183,6 +193,7 @@ export class Snapshotter {
         this.#onWritten(zxid);
         logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
         if (this.#isInterim) this.#options.queue.add(this.#replaceInterim(this.last!));
+        this.#options.queue.add(null, () => this.#purgeIfShortOfSpace());
         onEnd(file, writer.length);
       },
       this.#options.queue,
@@ -194,9 +205,15 @@ export class Snapshotter {
 
   *#prepare(path: string): DiskWork {
     yield* this.#options.prepare();
-    // A snapshot that replaces another takes its place for good.
-    if (this.#isInterim && (yield* fileCall({ op: "exists", path }))) this.#isInterim = false;
+    if (this.#isInterim && (yield* this.#staysForGood(path))) this.#isInterim = false;
     yield* attempt(removeHintFor(path));
+  }
+
+  /** True if nothing is purged, or if the snapshot replaces another one of the same name. */
+  *#staysForGood(path: string): DiskWork<boolean> {
+    const { dirs, purge } = this.#options;
+    return purge === undefined || (yield* areOldFilesKept(dirs, purge)) ||
+      (yield* fileCall({ op: "exists", path }));
   }
 
   /** No purge runs meanwhile: it would count both interim snapshots among those that it keeps. */
@@ -247,25 +264,41 @@ export class Snapshotter {
 
   /** Begins to remove files that no kept snapshot needs, unless the last purge is still running. */
   purge(config: PurgeConfig): void {
-    if (this.#isPurging) return;
-    this.#isPurging = this.#isPurgeWanted = true;
-    this.#purges.add(this.#purge(config), (error) => {
-      this.#isPurging = false;
+    this.#queuePurge(config, "interval");
+  }
+
+  #purgeIfShortOfSpace(): void {
+    const { purge, isServing } = this.#options;
+    if (mayPurgeEarly(purge) && isServing()) this.#queuePurge(purge, "space");
+  }
+
+  #queuePurge(config: PurgeConfig, cause: PurgeCause): void {
+    if (this.#pendingPurges.has(cause)) return;
+    this.#pendingPurges.add(cause);
+    this.#isPurgeWanted = true;
+    this.#purges.add(this.#purge(config, cause), (error) => {
+      this.#pendingPurges.delete(cause);
       if (error !== null) {
         this.#options.logger.error("Old files could not be removed", { error: error.message });
       }
     });
   }
 
-  *#purge(config: PurgeConfig): DiskWork {
+  *#purge(config: PurgeConfig, cause: PurgeCause): DiskWork {
     const { dirs, logger } = this.#options;
+    if (yield* areOldFilesKept(dirs, config)) return;
+    if (cause === "space" && !(yield* isShortOfSpace(dirs))) return;
     const { length: files } = yield* purgeFiles(
       dirs,
       this.#makePurgeRules(config),
       () => this.#isPurgeWanted,
     );
     if (files === 0) return;
-    logger.info("Old snapshots and txn logs removed", { files, keptSnapshots: config.keepSnapshots });
+    logger.info("Old snapshots and txn logs removed", {
+      files,
+      keptSnapshots: config.keepSnapshots,
+      ...cause === "space" && { reason: "the volume is short of space" },
+    });
   }
 
   #makePurgeRules({ keepSnapshots, keepMs }: PurgeConfig): PurgeRules {

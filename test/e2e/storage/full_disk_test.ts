@@ -201,3 +201,13 @@ test.skipIf(whyNot !== undefined)("a backup for which there is no room leaves no
   expect(readdirSync(mountPoint)).toEqual(names);
   rmSync(ballast);
 });
+
+test.skipIf(whyNot !== undefined)("with default settings, a server does not fill its volume", async () => {
+  const server = await startServer({ cfg: null, dataDir: join(mountPoint, "small") });
+  const session = await WireSession.open(server, { timeoutMs: 40_000 });
+  const data = "x".repeat(50_000);
+  await session.create("/large");
+  // Four times the volume.
+  for (let count = 0; count < 2000; count++) expect((await session.setData("/large", data)).name).toBe("OK");
+  await server.stop();
+});

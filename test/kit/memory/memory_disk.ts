@@ -8,6 +8,7 @@ import {
   type FileCall,
   type FileHandle,
   type OpenMode,
+  type Volume,
 } from "../../../src/base/disk.ts";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
 import {
@@ -27,6 +28,7 @@ export interface DiskCall {
     | "makeDirectory"
     | "open"
     | "sizeOf"
+    | "volumeOf"
     | "rename"
     | "remove"
     | "removeDirectory"
@@ -138,6 +140,8 @@ export class MemoryDisk implements Disk {
   defers: "fsyncs" | "all" = "fsyncs";
   /** Space in bytes. A file takes one block of 4096 bytes, and one more for each block with data. */
   capacityBytes = Infinity;
+  /** The size that {@link volumeOf} reports. Only {@link capacityBytes} makes a write fail. */
+  volumeBytes = Infinity;
   /** Directories that cannot be changed. */
   readonly readOnly = new Set<string>();
   /** Calls so far. */
@@ -365,6 +369,16 @@ export class MemoryDisk implements Disk {
   sizeOf(path: string): number {
     this.#begin("sizeOf", path, "reading the size of");
     return this.#fileAt(path, "reading the size of").visible.length;
+  }
+
+  spaceOf(path: string): number {
+    this.#begin("sizeOf", path, "reading the size of");
+    return (1 + this.#fileAt(path, "reading the size of").blocks.size) * blockBytes;
+  }
+
+  volumeOf(path: string): Volume {
+    this.#begin("volumeOf", path, "reading the size of the volume of");
+    return { bytes: this.volumeBytes, freeBytes: Math.max(0, this.volumeBytes - this.#usedBytes) };
   }
 
   rename(from: string, to: string): void {

@@ -102,6 +102,22 @@ export function testDisk(name: string, make: () => DiskFixture): void {
       expect(codeOf(() => disk.list(`${directory}/b`))).toBe("ENOENT");
     });
 
+    test("a sparse file takes less space than its length, and a volume has no more free than its size", () => {
+      const { disk, directory } = make();
+      {
+        using file = disk.open(`${directory}/a`, "create");
+        file.writeAt(new Uint8Array(100_000).map((_, at) => Math.imul(at, at) >>> 7), 0);
+        file.truncate(64 * 2 ** 20);
+        file.fsync();
+      }
+      expect(disk.spaceOf(`${directory}/a`)).toBeGreaterThan(0);
+      // Windows makes a file sparse only on request.
+      if (process.platform !== "win32") expect(disk.spaceOf(`${directory}/a`)).toBeLessThan(2 ** 20);
+      const { bytes, freeBytes } = disk.volumeOf(directory);
+      expect(freeBytes).toBeGreaterThan(0);
+      expect(freeBytes).toBeLessThanOrEqual(bytes);
+    });
+
     test("makeDirectory creates missing parents, and accepts an existing directory", () => {
       const { disk, directory } = make();
       disk.makeDirectory(`${directory}/x/y`);

@@ -1,5 +1,5 @@
 import { assert } from "../../../src/base/assert.ts";
-import type { CallDone, Disk, DiskFile, FileCall, OpenMode } from "../../../src/base/disk.ts";
+import type { CallDone, Disk, DiskFile, FileCall, OpenMode, Volume } from "../../../src/base/disk.ts";
 import type { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import type { Chance } from "../../kit/memory/chance.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -88,6 +88,14 @@ export class SimDisk implements Disk {
     return this.#block({ op: "sizeOf", path }) as number;
   }
 
+  spaceOf(path: string): number {
+    return this.#block({ op: "spaceOf", path }) as number;
+  }
+
+  volumeOf(path: string): Volume {
+    return this.#block({ op: "volumeOf", path }) as Volume;
+  }
+
   rename(path: string, to: string): void {
     this.#block({ op: "rename", path, to });
   }
@@ -159,5 +167,5 @@ export class SimDisk implements Disk {
 function isRead(call: FileCall): boolean {
   return call.op === "open"
     ? call.mode === "read"
-    : ["list", "exists", "sizeOf", "size", "read"].includes(call.op);
+    : ["list", "exists", "sizeOf", "spaceOf", "volumeOf", "size", "read"].includes(call.op);
 }

@@ -83,6 +83,7 @@ export class Stage {
       committedTxnsKept: 500,
       snapshotSizeFactor: 1,
       purgeEveryMs: 0,
+      volumeKb: 0,
       localSessions: false,
       readOnlyMode: false,
       workers: 0,

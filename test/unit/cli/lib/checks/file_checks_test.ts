@@ -39,11 +39,23 @@ const members = (...hosts: string[]) => [
 
 test("many snapshots and too little space are reported", () => {
   const many = Object.fromEntries(Array.from({ length: 11 }, (_, index) => [`snapshot.${index}`, 1000]));
-  expect(examine([], many).seen).toContain("11 snapshots and 0 logs take 11 KB → zoon purge");
+  const ofZoon = { ...many, epochHistory: 1 };
+  expect(examine([], ofZoon).seen).toContain("11 snapshots and 0 logs take 11 KB → zoon purge");
   for (const line of ["autopurge.snapRetainCount=10", "autopurge.snapRetainDays=7"]) {
-    expect(examine([line], many).seen).not.toContain("zoon purge");
+    expect(examine([line], ofZoon).seen).not.toContain("zoon purge");
   }
   expect(examine(["preAllocSize=2000000000"]).seen).toContain("left, and the next snapshot and log need");
+});
+
+test("old files that are kept for Apache's sake are reported, also before the first start", () => {
+  const ofApache = Object.fromEntries([0, 1, 2, 3].map((index) => [`snapshot.${index}`, 1000]));
+  const kept =
+    "old files are never removed, as with Apache: 4 snapshots and 0 logs take 4.0 KB → set autopurge";
+  expect(examine([], ofApache).seen).toContain(kept);
+  expect(examine([], { ...ofApache, epochHistory: 1, keepOldFiles: 0 }).seen).toContain(kept);
+  expect(examine([], { ...ofApache, epochHistory: 1 }).seen).not.toContain("never removed");
+  expect(examine(["autopurge.purgeInterval=1"], { ...ofApache, keepOldFiles: 0 }).seen)
+    .not.toContain("never removed");
 });
 
 test("a key that Apache takes only as a JVM flag need not be removed", () => {
