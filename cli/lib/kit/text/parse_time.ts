@@ -11,6 +11,8 @@ import { correctedZones, listTimesInNamedZone } from "./zone_names.ts";
 /** How far in the future a time may be, in ms, since the leader's clock may be ahead of the local clock. */
 export const clockSkewMs = 60_000;
 
+const weekMs = 7 * 86_400_000;
+
 export interface Meanings {
   /** In ms since 1970. The first is the usual meaning. */
   readonly timesMs: readonly number[];
@@ -74,9 +76,22 @@ async function parseSpelling(spelling: string, nowMs: number): Promise<Meanings 
   if (text === "NOW") return { timesMs: [nowMs], isClockTime: false };
   if (/FEW|SEVERAL/.test(text)) return null;
   const spanMs = /^\d{4}-/.test(text) ? null : await parseSpan(text, nowMs);
-  return spanMs === null
-    ? await parseClockTime(text, nowMs)
-    : { timesMs: [nowMs - spanMs], isClockTime: false };
+  if (spanMs === null) return await parseClockTime(text, nowMs);
+  const exactMs = /\d\.\d|HALF/.test(text) ? await parseFraction(text, nowMs) : spanMs;
+  return exactMs === null
+    ? { problem: "has a fraction that cannot be read exactly: use whole numbers, such as 45d or 1d12h" }
+    : { timesMs: [nowMs - exactMs], isClockTime: false };
+}
+
+/**
+ * chrono rounds a fraction, so that `1.5w` would be 10 days.
+ *
+ * @returns The ms of a span with one unit of fixed length; null for any other span.
+ */
+async function parseFraction(text: string, nowMs: number): Promise<number | null> {
+  const [, count = "0.5", unit] = /^-?(?:(\d+\.\d+) ?|HALF (?:AN? )?)([A-Z]+)(?: AGO)?$/.exec(text) ?? [];
+  const unitMs = unit === undefined ? null : await parseSpan(`1 ${unit}`, nowMs);
+  return unitMs === null || unitMs > weekMs ? null : Math.round(Number(count) * unitMs);
 }
 
 /** @returns The elapsed ms of `7 DAYS` or `2H AGO`; null for other text. */
