@@ -19,12 +19,20 @@ export const facts: Facts = {
   findDefaultEnsemble: async () => await (await import("./default_ensemble.ts")).findDefaultEnsemble(),
   async isAnyPortUsed(servers) {
     const { isPortFree } = await import("../../../../src/local_ensemble/free_port.ts");
-    const addresses = (await import("../server_addresses.ts")).readConnectionString(servers).servers;
+    const addresses = await readAddresses(servers);
     return (await Promise.all(addresses.map(({ port }) => isPortFree(port)))).includes(false);
+  },
+  async areOnLoopback(servers) {
+    const { isLoopback } = await import("../../../../src/base/host.ts");
+    return (await readAddresses(servers)).every(({ host }) => isLoopback(host.toLowerCase()));
   },
   findInstalledZooCfg,
   findUsualServers: () => findInstalledServer("127.0.0.1"),
 };
+
+async function readAddresses(servers: string) {
+  return (await import("../server_addresses.ts")).readConnectionString(servers).servers;
+}
 
 /** @param flag The value of `-s`. @returns Undefined if the user names no servers. */
 export function findNamedServers(flag?: string) {

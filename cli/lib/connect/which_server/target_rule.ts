@@ -44,6 +44,7 @@ export interface Facts {
   /** @returns This user's running ensemble on the default ports; "silent" if its launcher is suspended. */
   findDefaultEnsemble(): Promise<Place | "silent" | undefined>;
   isAnyPortUsed(servers: string): Promise<boolean>;
+  areOnLoopback(servers: string): Promise<boolean>;
   findInstalledZooCfg(): string | undefined;
   /** @returns The installed server, or else port 2181. */
   findUsualServers(): Promise<string>;
@@ -226,10 +227,19 @@ class TargetSearch {
           "Name the data directory of one of these servers, or its zoo.cfg, with --data-dir",
       );
     } catch (error) {
-      const path = error instanceof CliError && !this.#need.session ? await this.#findDataInCwd() : undefined;
+      const mayBeStopped = error instanceof CliError && !this.#need.session;
+      const path = mayBeStopped ? await this.#findStoppedDataOf(servers) : undefined;
       if (path === undefined) throw error;
       return path;
     }
+  }
+
+  /** Nothing shows which data a stopped server has used. Only on loopback can it be the data here. */
+  async #findStoppedDataOf(servers: string): Promise<string | undefined> {
+    const facts = this.#facts;
+    if (!await facts.areOnLoopback(servers) || await facts.isAnyPortUsed(servers)) return undefined;
+    const near = await facts.readEnsemble(ensembleDirInCwd);
+    return await near?.lists(servers) ? ensembleDirInCwd : await this.#findDataInCwd();
   }
 
   /** If no usual place exists, the command itself says that the first one is missing. */

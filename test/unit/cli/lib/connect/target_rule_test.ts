@@ -120,6 +120,7 @@ function makeFacts(choose: Choose) {
       return Promise.resolve(found?.isRunning === false ? "silent" : found);
     },
     isAnyPortUsed: () => Promise.resolve(choose("its port is used", false, true)),
+    areOnLoopback: () => Promise.resolve(choose("they are on loopback", false, true)),
     findUsualServers: () => Promise.resolve(usual),
     readData,
   };
@@ -287,7 +288,7 @@ test("a session goes to the named servers, and a directory's ensemble is not rep
   expect(Object.keys(counts).sort()).toEqual(["named", "near", "refused", "usual", "with a notice"]);
 });
 
-test("data in the current directory yields to that of ZOON_SERVER, and else gets a notice if another ensemble runs", async () => {
+test("data in the current directory stands in only for stopped servers on loopback, and gets a notice if another ensemble runs", async () => {
   const counts = await tryAll(async (choose) => {
     const { facts, owns } = makeFacts(choose);
     const path = [singleDataDir, ensembleDirInCwd].find(facts.exists);
@@ -298,6 +299,14 @@ test("data in the current directory yields to that of ZOON_SERVER, and else gets
     if (used !== undefined && "path" in used) {
       return "path" in decision && decision.path === used.path ? "the servers' data" : "broken: other data";
     }
+    if (server !== undefined) {
+      if (!await facts.areOnLoopback(server) || await facts.isAnyPortUsed(server)) {
+        return "refusal" in decision ? "refused" : "broken: the data of other servers";
+      }
+      if (await (await facts.readEnsemble(ensembleDirInCwd))?.lists(server)) {
+        return "path" in decision && decision.path === ensembleDirInCwd ? "the servers' data" : "broken";
+      }
+    }
     if (path === undefined) return server === undefined || "refusal" in decision ? "elsewhere" : "broken";
     if (!("path" in decision) || decision.path !== path) return "broken: not the near one";
     const running = [ensembleDirInCwd, "default"].find((each) => owns(each, serversByEnsemble[each])) ?? path;
@@ -306,5 +315,5 @@ test("data in the current directory yields to that of ZOON_SERVER, and else gets
       ? "told"
       : "broken: no notice";
   });
-  expect(Object.keys(counts).sort()).toEqual(["elsewhere", "quiet", "the servers' data", "told"]);
+  expect(Object.keys(counts).sort()).toEqual(["elsewhere", "quiet", "refused", "the servers' data", "told"]);
 });
