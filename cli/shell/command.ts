@@ -114,6 +114,8 @@ export function defineShellCommand() {
           `-f, --var and --check are for scripts, not for a single command such as ${words[0]}`,
         );
       }
+      // Flags that Apache's shell lacks turn zkCli mode off.
+      const isZkCli = flags.asZkcli === true && !isScript && !(flags.json || flags.strict || flags.pipeline);
       const target = await import("../lib/connect/which_server/target.ts");
       const server = await target.chooseServers(flags.server, {
         findUsualServers: () => target.findInstalledServer("localhost"),
@@ -128,7 +130,7 @@ export function defineShellCommand() {
           hasTimeoutFlag: command.getOptionValueSource("timeout") === "cli",
           readOnly: flags.readOnly === true,
           waitForConnection: flags.waitForConnection === true,
-          ...readCredentials(flags),
+          ...readCredentials({ ...flags, isZkCli }),
           json: flags.json === true,
           keepGoing: flags.keepGoing === true || flags.pipeline === true,
           isPipeline: flags.pipeline === true,
@@ -136,8 +138,7 @@ export function defineShellCommand() {
           checkOnly: flags.check === true,
           isStrict: flags.strict === true,
           variables: flags.var ?? new Map(),
-          // Flags that Apache's shell lacks turn zkCli mode off.
-          isZkCli: flags.asZkcli === true && !isScript && !(flags.json || flags.strict || flags.pipeline),
+          isZkCli,
         }, words);
       } finally {
         // An open session or stdin would keep the process alive. The exit is deferred so that an error can be

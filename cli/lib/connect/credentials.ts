@@ -9,14 +9,22 @@ import { describeFileError } from "../kit/files/file_reason.ts";
 import { warnOnce } from "../kit/output.ts";
 import { describeEmptyValue } from "../kit/command_line/value_warnings.ts";
 
+interface Login {
+  readonly scheme: string;
+  readonly auth: string;
+  /** The flag, file or variable, for messages. */
+  readonly source: string;
+}
+
 /**
  * Reads the credentials of the flags, the file and the environment; each may have several lines.
  * `sasl:user:password` logs in by SASL, as a JAAS file does. All others are sent as they are.
  *
- * @throws {CliError} If a file cannot be read, or a line is malformed. No message repeats a secret.
+ * @throws {CliError} If a file cannot be read, a line is malformed, or a digest login has no password. No
+ *   message repeats a secret.
  */
 export function readCredentials(
-  { auth = [], authFile, jaas }: CredentialFlags,
+  { auth = [], authFile, jaas, isZkCli = false }: CredentialFlags & { readonly isZkCli?: boolean },
   environment: NodeJS.ProcessEnv = process.env,
 ): Pick<ClientOptions, "sasl"> & { readonly auth: readonly Credentials[] } {
   // With the scheme digest a wrong password is not an error: it just gives a different id. All flags are
@@ -29,12 +37,13 @@ export function readCredentials(
     ...authFile === undefined ? [] : parseLines(readSecret(authFile), authFile),
     ...parseLines(environment[credentialsVariable] ?? "", credentialsVariable),
   ];
+  for (const each of all) checkEmptyParts(each, isZkCli);
   const logins = all.filter(({ scheme }) => scheme === "sasl");
   if (logins.length > 1) {
     throw wrongUsage("a session can have only one sasl login");
   }
   return {
-    auth: all.filter(({ scheme }) => scheme !== "sasl"),
+    auth: all.filter(({ scheme }) => scheme !== "sasl").map(({ scheme, auth }) => ({ scheme, auth })),
     sasl: logins.length === 1 ? parseSasl(logins[0].auth) : readJaasUser(jaas, environment),
   };
 }
@@ -52,7 +61,7 @@ function parseSasl(text: string): SaslOptions {
   return { username: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
-function parseLines(text: string, source: string): ReturnType<typeof parse>[] {
+function parseLines(text: string, source: string): Login[] {
   const lines = normalizeText(text).split("\n").map((line) => line.trimStart()).filter((line) =>
     /^[^#]/.test(line)
   );
@@ -70,16 +79,27 @@ function readSecret(path: string): string {
   }
 }
 
-function parse(text: string, source: string): { readonly scheme: string; readonly auth: string } {
+function parse(text: string, source: string): Login {
   const colon = text.indexOf(":");
   if (colon <= 0) {
     throw wrongUsage(
       `${source}: credentials must have the form scheme:credentials, such as digest:user:password`,
     );
   }
-  const [, user, password] = /^(?:digest|sasl):([^:]*):(.*)$/s.exec(text) ?? [];
-  if (user === "" || password === "") {
-    warnOnce(describeEmptyValue(`${source}: the ${user === "" ? "user name" : "password"}`));
+  return { scheme: text.slice(0, colon), auth: text.slice(colon + 1), source };
+}
+
+/**
+ * A server accepts any digest login. Without a password, the user name alone would open each new znode.
+ *
+ * @throws {CliError}
+ */
+function checkEmptyParts({ scheme, auth, source }: Login, isZkCli: boolean): void {
+  if (scheme !== "digest" && scheme !== "sasl") return;
+  const lacksPassword = /^(?:[^:]*:)?$/.test(auth);
+  const problem = describeEmptyValue(`${source}: the ${lacksPassword ? "password" : "user name"}`);
+  if (lacksPassword && scheme === "digest" && !isZkCli) {
+    throw wrongUsage(`${problem}. To repair znodes of such a login, use addauth in zoon shell`);
   }
-  return { scheme: text.slice(0, colon), auth: text.slice(colon + 1) };
+  if (lacksPassword || auth.startsWith(":")) warnOnce(problem);
 }

@@ -82,7 +82,6 @@ test("files that PowerShell wrote, or that came out of a variable, are read", ()
 test.each([
   ["bob:secret ", "ends with white space"],
   ["bob:secret\n", "ends with white space"],
-  ["bob:", "the password is empty"],
   [":secret", "the user name is empty"],
 ])("the login %j is kept, with a warning that has no secret", (auth, warning) => {
   using printed = collectPrinted();
@@ -90,3 +89,24 @@ test.each([
   expect(printed.err).toContain(warning);
   expect(printed.err).not.toContain("secret");
 });
+
+test.each(["digest:bob:", "digest::", "digest:"])(
+  "%s is refused from each source, except in zkCli.sh",
+  (login) => {
+    using printed = collectPrinted();
+    const problem = "the password is empty";
+    expect(() => readCredentials({ auth: [login] }, {})).toThrow(`--auth: ${problem}`);
+    expect(() => readCredentials({ authFile: file("empty.txt", `${login}\r\n`) }, {})).toThrow(problem);
+    expect(() => readCredentials({}, { ZOON_AUTH: `digest:a:b\n${login}` })).toThrow(`ZOON_AUTH: ${problem}`);
+    expect(printed.err).toBe("");
+    expect(readCredentials({ isZkCli: true }, { ZOON_AUTH: login }).auth).toHaveLength(1);
+  },
+);
+
+test.each(["digest:bob:secret:", "digest:bob::", "digest:token", "sasl:bob:", "ip:"])(
+  "%s is accepted",
+  (login) => {
+    using _ = collectPrinted();
+    expect(() => readCredentials({ auth: [login] }, {})).not.toThrow();
+  },
+);
