@@ -31,6 +31,8 @@ interface Change {
   readonly path: string;
   /** The zxid of the change; -1 if unknown. */
   readonly zxid: number;
+  /** The read of the znode's data, if it has been sent. */
+  readonly reading?: Promise<Uint8Array | null>;
 }
 
 /** Null if the znode is missing. */
@@ -176,8 +178,16 @@ class Watch {
     // Each change is printed. A command runs once for all changes, or with `--data` once for each znode.
     const key = this.#command.length === 0 ? change : this.#flags.data === true ? change.path : "";
     this.#pending.delete(key);
-    this.#pending.set(key, change);
+    this.#pending.set(key, key === change && this.#flags.data === true ? this.#startRead(change) : change);
     if (!this.#isRunning) this.#runPending().catch((error) => this.#end.reject(error));
+  }
+
+  /** For a change that is printed. With one read at a time, the output would fall behind a fast writer. */
+  #startRead(change: Change): Change {
+    const reading = this.#readData(change.path);
+    // The error is reported when this change has its turn.
+    reading.catch(() => {});
+    return { ...change, reading };
   }
 
   async #runPending(): Promise<void> {
@@ -211,7 +221,7 @@ class Watch {
     const hasCommand = this.#command.length > 0;
     let data: Uint8Array | null;
     try {
-      data = await this.#readData(path);
+      data = await (change.reading ?? this.#readData(path));
     } catch (error) {
       if (!(error instanceof ZkError)) throw error;
       const skipped = hasCommand ? "the command was not run, because " : "";

@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { runWatch } from "../../../../cli/coordinate/watch/run.ts";
 import * as sessions from "../../../../cli/lib/connect/client_session.ts";
 import * as commands from "../../../../cli/lib/user_command/child_command.ts";
+import { Client } from "../../../../src/client/client.ts";
 import { Perms } from "../../../../src/protocol/acl.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { collectPrinted } from "../../../kit/printed.ts";
@@ -85,6 +86,19 @@ test("runs never overlap, and five changes during a run start the command once m
   expect(runs.map(({ input }) => input)).toEqual(["first", "5"]);
   await set("later");
   expect(runs).toHaveLength(3);
+});
+
+test("without a command, each event sends its read at once, and the lines keep their order", async () => {
+  const held = Promise.withResolvers<void>();
+  const onRequest = (opCode: number) => opCode === OpCode.getData ? held.promise : undefined;
+  const { zk, printed } = await watch({ data: true, recursive: true }, [], { onRequest });
+  using getData = spyOn(Client.prototype, "getData");
+  for (const name of ["x", "y", "z"]) await zk.create(`/a/${name}`, name);
+  await settle();
+  expect([getData.mock.calls.length, printed.out]).toEqual([3, ""]);
+  held.resolve();
+  await settle();
+  expect(printed.out).toBe("NodeCreated /a/x x\nNodeCreated /a/y y\nNodeCreated /a/z z\n");
 });
 
 test("the run after several changes gets the newest event", async () => {
