@@ -10,7 +10,14 @@ import { invalidAclError } from "./commands/acl_operand.ts";
 import { decodeBase64 } from "./operands.ts";
 import { findPathWarnings, refuseEmptyVariable, resolvePath } from "./resolve_path.ts";
 import { quoteWord } from "./quoting.ts";
-import { findWordMistake, isJson, listMeanings, type WordRole } from "./script/word_mistakes.ts";
+import {
+  findWordMistake,
+  hasTextBetweenQuotes,
+  hasUnclearQuotes,
+  isJson,
+  listMeanings,
+  type WordRole,
+} from "./script/word_mistakes.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
 import { Word } from "./words.ts";
 
@@ -92,6 +99,8 @@ export function parseCall(
       valueWarnings: [],
     };
   }
+  // Such a word may have ended too early, so the number of operands would be the wrong complaint.
+  if (words.some(({ source }) => hasTextBetweenQuotes(source))) throw textBetweenQuotesError();
   const flags = parseFlagValues(command, given, hidesData(command, words, context));
   const placed = placeOperands(command, words, operands, flags, context);
   if (context.isPrompt === true) refuseTabAfterPath(command, words, placed);
@@ -512,7 +521,7 @@ function guessDataWords(
  * @param words All words after the command's name.
  * @param parts Those that were probably meant as one.
  * @param makeError Gets advice to put them in quotes, as the end of a sentence. The advice has the corrected
- *   line, unless that could show a secret.
+ *   line, unless that could show a secret, or store other bytes.
  */
 function suggestQuoting(
   name: string,
@@ -532,12 +541,17 @@ function suggestQuoting(
       ? word.text
       : quoteWord(word.text)
   );
+  const offer = context.hidesData ? pointToCheck(context) : `: ${name} ${line.join(" ")}`;
   const isSecret = words.some((word) => word.isSecret);
-  const how = context.hidesData ? pointToCheck(context) : `: ${name} ${line.join(" ")}`;
+  const how = hasUnclearQuotes(parts.map(({ source }) => source))
+    ? ", and escape each quote inside it as in bash"
+    : isSecret
+    ? ""
+    : offer;
   const error = makeError(
-    `; put data with spaces in quotes${isSecret ? "" : how + formatCommentHint(parts[0])}`,
+    `; put data with spaces in quotes${how}${isSecret ? "" : formatCommentHint(parts[0])}`,
   );
-  return Object.assign(error, { quotingAdvice: `put it in quotes${isSecret ? "" : how}` });
+  return Object.assign(error, { quotingAdvice: `put it in quotes${how}` });
 }
 
 function pointToCheck({ isLine }: CallContext): string {
@@ -562,6 +576,15 @@ function refuseTabAfterPath(command: ShellCommand, words: readonly Word[], opera
   );
 }
 
+function textBetweenQuotesError(): CliError & QuotingAdvice {
+  const quotingAdvice =
+    'put the whole word in one pair of double quotes. In them, write \\" for a quote, and ${name} for a variable';
+  const rule = "a word has text between two quoted parts, and bash would drop the quotes around that text";
+  return Object.assign(wrongUsage(`This line was not run: ${rule}\nInstead, ${quotingAdvice}`), {
+    quotingAdvice,
+  });
+}
+
 /** Refuses a line with a word that bash would read differently. @throws {CliError} */
 function refuseMisreadWords(
   command: ShellCommand,
@@ -584,11 +607,13 @@ function refuseMisreadWords(
       names,
     );
     if (mistake === undefined) continue;
-    const hasNoOffer = command.secret === true || word.hasPassword || source.typed.length > offerCharsMax;
-    if (hasNoOffer || (role === "other" && hidesData(command, words, context))) {
+    const isSecret = command.secret === true || word.hasPassword || source.typed.length > offerCharsMax;
+    const isHidden = isSecret || (role === "other" && hidesData(command, words, context));
+    const hasNoOffer = isSecret || hasUnclearQuotes([source]);
+    const problem = `This line was not run: ${isHidden ? mistake.rule : mistake.detail ?? mistake.rule}`;
+    if (isHidden || hasNoOffer) {
       const quotingAdvice = `quote the whole word as in bash${hasNoOffer ? "" : pointToCheck(context)}`;
-      const message = `This line was not run: ${mistake.rule}\nIf it is data, ${quotingAdvice}`;
-      throw Object.assign(wrongUsage(message), { quotingAdvice });
+      throw Object.assign(wrongUsage(`${problem}\nIf it is data, ${quotingAdvice}`), { quotingAdvice });
     }
     // A word in quotes is no flag, so the value becomes a word of its own.
     const isFlag = !operands.includes(word) &&
@@ -597,8 +622,7 @@ function refuseMisreadWords(
     const flag = isFlag ? `${source.typed.slice(0, valueAt).replace(/=$/, "")} ` : "";
     const meanings = listMeanings(source, mistake, names, valueAt);
     const offers = meanings.map(([label, offer]) => `\n${label}, write: ${flag}${offer}`).join("");
-    const message = `This line was not run: ${mistake.detail ?? mistake.rule}${offers}`;
-    throw Object.assign(wrongUsage(message), { quotingAdvice: `write: ${flag}${meanings[0][1]}` });
+    throw Object.assign(wrongUsage(problem + offers), { quotingAdvice: `write: ${flag}${meanings[0][1]}` });
   }
 }
 

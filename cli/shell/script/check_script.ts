@@ -40,6 +40,7 @@ export async function checkScripts(
     onWarning: (message, line, passesStrict) =>
       all.at(-1)!.push({ line, message, isMistake: false, passesStrict }),
   });
+  let hasSkippedLines = false;
   for (const lines of scripts) {
     all.push([]);
     interpreter.beginScript();
@@ -50,12 +51,16 @@ export async function checkScripts(
       for (const message of shell.warnings.splice(0)) add(message, number);
       // A failed commit refers to a line that has already been reported.
       if (failure !== undefined && line.number === number) add(failure.message, number, true);
-      if (hasOpenQuote) break;
+      // The next lines may be the rest of that word, which the errors of a run must not repeat.
+      if (hasOpenQuote && !checkOnly) {
+        hasSkippedLines = true;
+        break;
+      }
       // The lines after a quit are checked, but never run.
       if (shell.quitting || number === lines.length) withoutCommit ??= interpreter.begin?.number ?? 0;
     }
     if (withoutCommit) add("This begin has no commit", withoutCommit, true);
   }
-  interpreter.warnOfUnused();
+  if (!hasSkippedLines) interpreter.warnOfUnused();
   return all.map((findings) => findings.sort((one, other) => (one.line ?? 0) - (other.line ?? 0)));
 }

@@ -67,7 +67,11 @@ export function readWords(
   const command = first === undefined || first.hasValue ? null : findCommand(scope.commands, first.text);
   const hasOpenQuote = openQuote !== null &&
     !(command === null ? rest.some(({ bare }) => bare === "#") : endsInComment(command, rest));
-  const notClosed = () => wrongUsage(`The ${openQuote} is never closed, and a word cannot span lines`);
+  const notClosed = () =>
+    wrongUsage(
+      `The ${openQuote} is never closed, and a word cannot span lines. ` +
+        "Pass data with several lines, such as PEM or YAML, with -f FILE or --var",
+    );
   try {
     if (command === null) throw wrongUsage(explainMissingCommand(first, name, scope));
     // For a quote inside a word, `parseCall` says what to write.

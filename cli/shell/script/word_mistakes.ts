@@ -107,6 +107,22 @@ export function isJson(typed: string): boolean {
   }
 }
 
+/** True for `"{"name":"Ann"}"`: bash would drop quotes that are meant as data. */
+export function hasTextBetweenQuotes({ typed, isQuoted, unquoted }: Source): boolean {
+  return isQuoted === true && unquoted !== "" &&
+    splitSegments(typed, 0).segments.slice(1, -1).some(({ quote, body }) =>
+      quote === null && /^[\p{L}\p{N}]/u.test(body)
+    );
+}
+
+/**
+ * True if data begins with a quote and has another one outside quotes, as `'it's fine'` does. Nothing tells
+ * which of its quotes are data, so no word can be offered for it.
+ */
+export function hasUnclearQuotes([first, ...rest]: readonly Source[]): boolean {
+  return first.isQuoted === true && /["']/.test(first.unquoted + rest.map(({ typed }) => typed).join(""));
+}
+
 /**
  * @param names The names of the variables that are set.
  * @returns What bash would do differently with a word; undefined if the word may run.
@@ -194,7 +210,7 @@ function findExpansion(text: string, source: Source, names: Iterable<string>): W
       const detail = describeUnsetVariable(name, names);
       // In a longer word, the name may be a part of a password.
       const isWholeWord = source.typed === found || source.typed === `"${found}"`;
-      return { rule: isWholeWord ? detail : "a variable is not set; --var NAME=VALUE sets it", detail };
+      return { rule: isWholeWord ? detail : `a variable is not set; ${adviseVarFlag(name, "NAME")}`, detail };
     }
   }
 }
@@ -247,6 +263,12 @@ function describeUnsetVariable(name: string, names: Iterable<string>): string {
     name,
     [...names].filter((each) => name.length > 1 || each.toLowerCase() === name.toLowerCase()),
   );
-  const advice = near === null ? `--var ${name}=VALUE sets it` : `did you mean $${near}?`;
-  return `$${name} is not set; ${advice}`;
+  return `$${name} is not set; ${near === null ? adviseVarFlag(name, name) : `did you mean $${near}?`}`;
+}
+
+/** A value on the command line would show in `ps`. */
+function adviseVarFlag(name: string, shownName: string): string {
+  return Object.hasOwn(process.env, name) && process.env[name] !== ""
+    ? `--var ${shownName} takes it from the environment`
+    : `--var ${shownName}=VALUE sets it`;
 }

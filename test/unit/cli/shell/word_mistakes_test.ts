@@ -34,6 +34,11 @@ const refused = splitRows`
   set /a \\nas\x                          a backslash outside quotes
   set /a D:\logs\                         a backslash outside quotes
   set /a "{\"$ref\":1}"                   $ref is not set
+  set /a "{"name":"Ann"}"                 between two quoted parts
+  set /a '{"a": "O'Hara", "b": "L'Aq"}'   between two quoted parts
+  set /a "say "élan" now" or never        between two quoted parts
+  set /a "$v"x"$v"                        between two quoted parts
+  get '/a'1'b'                            between two quoted parts
   set /a "a"b;c                           ; is not an operator
   set /a "a"\b                            a backslash outside quotes
   set /a $'a\0b'                          a zero byte
@@ -156,6 +161,11 @@ const stored = splitRows`
   #red
   'it'\''s'                               it's
   'it'"'"'s'                              it's
+  "$v"s                                   1s
+  "$v"_"$v"                               1_1
+  "@{v}x@{v}"                             1x1
+  "a"$v"b"                                a1b
+  '/a b'c/d                               /a bc/d
   "a"/"b"                                 a/b
   "costs \$5"                             costs $5
   "\%a\%"                                 %a%
@@ -245,6 +255,33 @@ test.each(splitRows`
 `)("%s is offered a word for each meaning", (line, ...offers) => {
   const { message } = (read(line) as { error: Error }).error;
   expect([...message.match(/(?<=, write: ).*/g)!]).toEqual(offers);
+});
+
+test.each([
+  "set /a 'it's fine'",
+  "create /a 'it's fine'",
+  "wait /a --data 'it's fine'",
+  "set /a 'tis Ann's book 'x'",
+  'set /a "say "hello world" now"',
+  'set /a "{"name":"Ann"}"',
+  'set /a "{"$ref":1}"',
+])("%s is offered no word, since its quotes may be data", (line) => {
+  expect((read(line) as { error: Error }).error.message).not.toMatch(/write: |in quotes: /);
+});
+
+test("--check goes on after a quote that is not closed, and the check before a run does not", async () => {
+  const script = ["set /a O'Brien", "set /b D'Arcy", "echo $v"];
+  const check = (checkOnly: boolean) => checkScripts([script], commandTable, given, "file", checkOnly);
+  expect(await check(true)).toMatchObject([[{ line: 1 }, { line: 2 }]]);
+  expect(await check(false)).toMatchObject([[{ line: 1 }]]);
+});
+
+test("a variable that the environment has is not advised with its value", async () => {
+  process.env.DB_PASSWORD = "sesame";
+  const { run, seen } = shellOn(fakeZooKeeper(new FakeTree()));
+  await run("set /a $DB_PASSWORD");
+  await run("set /a pw=$DB_PASSWORD");
+  expect(seen.err.match(/--var \S+/g)).toEqual(["--var DB_PASSWORD", "--var NAME"]);
 });
 
 test.each(["set", "create"])("%s offers JSON with blanks as it was typed", (command) => {
