@@ -1,7 +1,8 @@
 /**
  * Creates znodes with the ACL of their parent, without a round trip for each.
  *
- * It remembers what it has read for up to a second, and follows the session's own writes as they are sent. A
+ * It remembers what it has read for up to a second, and only for lines that had arrived by then: the sender
+ * of a later line may have changed the parent first. It follows the session's own writes as they are sent. A
  * server executes the requests of a session in order, so a read sees all earlier lines. If the ACL of a
  * parent depends on whether a line in flight succeeds, that parent counts as unknown, and is read again.
  */
@@ -9,6 +10,7 @@ import {
   type Acl,
   type CreateOptions,
   ErrorCode,
+  InvalidAclError,
   NodeExistsError,
   NoNodeError,
   Perms,
@@ -17,14 +19,14 @@ import {
 import { createZkError } from "../../src/client/errors.ts";
 import { computeAclKey, isOpenAcl } from "../lib/kit/text/acl_text.ts";
 import { showText } from "../lib/kit/text/show.ts";
-import { showAcl } from "../lib/subtrees/acls.ts";
 import {
+  explainRejectedAcl,
   findParent,
   inheritAcl,
   type ParentAcl,
   readParentAcl,
-  showParent,
 } from "../lib/subtrees/inherited_acl.ts";
+import type { InheritedAcl } from "./acl_notes.ts";
 import { createZnode, type NewZnode } from "./create_znode.ts";
 
 const rememberMs = 1_000;
@@ -38,9 +40,9 @@ export interface Creation {
   readonly options: CreateOptions;
 }
 
-/** A new znode, and the note for the user if it or a new parent has inherited an ACL that is not open. */
 export interface Inheritor extends NewZnode {
-  readonly note?: string;
+  /** Set if the new znode, or a new parent, has inherited an ACL that is not open. */
+  readonly inherited?: InheritedAcl;
 }
 
 interface Entry {
@@ -78,13 +80,13 @@ export class ParentAcls {
     }
   }
 
-  /**
-   * Call it before each line.
-   *
-   * @param hasWaited True for a line that is not pipelined. Another client may have created its parent.
-   */
-  expire(hasWaited: boolean): void {
-    if (hasWaited) this.#missing.clear();
+  /** Call it before the lines that arrived at this time. What was read earlier, or is being read, expires. */
+  onInput(arrivedMs: number): void {
+    if (arrivedMs >= this.#sinceMs) this.#sinceMs = -Infinity;
+  }
+
+  /** Call it before each line. */
+  expire(): void {
     if (performance.now() - this.#sinceMs < rememberMs) return;
     this.forget();
     this.#sinceMs = performance.now();
@@ -104,6 +106,7 @@ export class ParentAcls {
         if (!options.parents || !hasParentToCreate(parent) || this.#entries.get(parent)?.exists) break;
       }
     }
+    if (this.#entries.size + this.#missing.size === 0) this.#sinceMs = performance.now();
     const read = () => Promise.all(paths.values().map((path) => readParentAcl(client, path)));
     let acls = await read();
     const missing = new Set(paths.values().filter((_, at) => acls[at] === null));
@@ -113,7 +116,6 @@ export class ParentAcls {
       await client.sync("/");
       acls = await read();
     }
-    if (this.#entries.size + this.#missing.size === 0) this.#sinceMs = performance.now();
     for (const [at, path] of [...paths].entries()) {
       this.forget(path);
       if (acls[at] === null) this.#missing.add(path);
@@ -151,16 +153,16 @@ export class ParentAcls {
     const createLast = (acl: readonly Acl[], isNamed: boolean) =>
       this.#send(client, { path, options: { ...options, parents: false, acl } }, data, withStat, isNamed);
     if (!needsParent(creation)) return await createLast(options.acl!, true);
-    let note: string | undefined;
+    let inherited: InheritedAcl | undefined;
     for (let tries = 0;;) {
       while (!this.knows(client, creation)) await this.load(client, [creation]);
       const route = this.#findRoute(client, creation)!;
       const inherits = route.parents.length > 0 || options.acl === undefined;
-      const inherited = inherits ? inherit(route, path) : { acl: options.acl!, note: undefined };
-      note ??= inherited.note;
+      const given = inherits ? inherit(route, path) : { acl: options.acl!, inherited: undefined };
+      inherited ??= given.inherited;
       const failures: Promise<unknown>[] = [];
       for (const parent of route.parents) {
-        failures.push(this.#createParent(client, parent, inherited.acl));
+        failures.push(this.#createParent(client, parent, given.acl));
         if (!isPipeline && await failures.at(-1) !== null) break;
       }
       // A parent that another client has just created may have another ACL, so it is read again.
@@ -168,15 +170,18 @@ export class ParentAcls {
       if (parentFailure instanceof NodeExistsError) continue;
       try {
         if (parentFailure !== null) throw parentFailure;
-        const created = await createLast(options.acl ?? inherited.acl, options.acl !== undefined);
-        this.#hasInherited ||= note !== undefined;
-        return { ...created, note };
+        const created = await createLast(options.acl ?? given.acl, options.acl !== undefined);
+        this.#hasInherited ||= inherited !== undefined;
+        return { ...created, inherited };
       } catch (error) {
-        if (!(error instanceof NoNodeError)) throw error;
-        this.#entries.delete(route.base);
-        if (options.parents && !isPipeline && ++tries < triesMax) continue;
+        const isMissing = error instanceof NoNodeError;
+        if (isMissing) this.#entries.delete(route.base);
+        if (isMissing && options.parents && !isPipeline && ++tries < triesMax) continue;
         // The deepest error is the cause. Errors above it may concern parents that already exist.
-        throw (await Promise.all(failures)).findLast(isCause) ?? error;
+        const cause = isMissing ? (await Promise.all(failures)).findLast(isCause) ?? error : error;
+        const isInherited = cause instanceof InvalidAclError &&
+          (options.acl === undefined || cause.path !== path);
+        throw isInherited ? explainRejectedParentAcl(client, route.parents[0] ?? path) : cause;
       }
     }
   }
@@ -244,16 +249,17 @@ export class ParentAcls {
 /** @throws {CliError} @throws {NoNodeError} */
 function inherit({ base, acl: parentAcl, parents: [first] }: Route, path: string) {
   if (parentAcl === null) throw createZkError(ErrorCode.noNode, { op: "create", path });
-  const acl = inheritAcl(
-    base,
-    parentAcl,
-    first ?? path,
-    `name an ACL: create ${showText(first ?? path)} DATA ACL`,
-  );
-  const note = isOpenAcl(acl)
-    ? undefined
-    : `New znodes get their parent's ACL. Below ${showParent(base)}, that is ${showAcl(acl, false)}`;
-  return { acl, note };
+  const acl = inheritAcl(base, parentAcl, first ?? path, adviseNamedAcl(first ?? path));
+  return { acl, inherited: isOpenAcl(acl) ? undefined : { parent: base, acl } };
+}
+
+/** For a server that answers InvalidACL to an ACL that the user has not named. */
+export function explainRejectedParentAcl(client: ZooKeeper, path: string): Error {
+  return explainRejectedAcl(findParent(client, path), path, adviseNamedAcl(path));
+}
+
+function adviseNamedAcl(path: string): string {
+  return `name an ACL: create ${showText(path)} DATA ACL`;
 }
 
 function needsParent({ options }: Creation): boolean {

@@ -2,7 +2,7 @@ import { fstatSync } from "node:fs";
 import { ExitCode, wrongUsage } from "../lib/kit/errors.ts";
 import { describeFailure } from "../lib/kit/error_text.ts";
 import { isTerminal } from "../../src/io/process/is_terminal.ts";
-import { isStdinName, readWholeInput, streamStdin } from "../../src/io/disk/read_input.ts";
+import { isStdinName, readWholeInput } from "../../src/io/disk/read_input.ts";
 import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { decodeLines } from "../lib/kit/text/lines.ts";
 import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";
@@ -15,6 +15,7 @@ import { findMisplacedWords, notWaitsTimeout } from "./misplaced_words.ts";
 import type { Finding } from "./script/check_script.ts";
 import { Interpreter } from "./script/interpreter.ts";
 import { runAll, runUntilFailure } from "./script/run_script.ts";
+import { streamScript } from "./script/stream_script.ts";
 import type { Statement } from "./script/statement.ts";
 import { findNamesWithFields } from "./script/variables.ts";
 import type { ShellOptions } from "./shell_options.ts";
@@ -38,8 +39,7 @@ export async function runShell(options: ShellOptions, words: readonly string[]):
   if (isZkCli) return await (await import("./zkcli/run.ts")).runZkCli(options, words);
   if (words.length > 0) return await runOneCommand(options, words);
   if (files.length === 0 && !checkOnly && !options.isStrict) {
-    const lines = decodeLines(streamStdin());
-    return await runScripts(options, [{ name: "stdin", lines }], { historyBytesMax: streamHistoryBytesMax });
+    return await runScripts(options, [{ name: "stdin" }], { historyBytesMax: streamHistoryBytesMax });
   }
   if (files.filter(isStdinName).length > 1) {
     throw wrongUsage("-f - can read standard input only once");
@@ -54,10 +54,11 @@ export async function runShell(options: ShellOptions, words: readonly string[]):
   return await runScripts(options, scripts, { namesWithFields });
 }
 
-interface Script<Lines = AsyncIterable<string> | Iterable<string>> {
+interface Script {
   /** The script's name in messages. */
   readonly name: string;
-  readonly lines: Lines;
+  /** Absent if the lines of standard input run as they arrive. */
+  readonly lines?: readonly string[];
 }
 
 function readScript(file: string): Promise<Uint8Array> {
@@ -117,7 +118,9 @@ function runScripts(
     for (script of scripts) {
       interpreter.beginScript();
       const run = options.keepGoing ? runAll : runUntilFailure;
-      const exitCode = await run(interpreter, script.lines, scripts.length > 1 ? script.name : undefined);
+      const lines = script.lines ??
+        decodeLines(streamScript((arrivedMs) => shell.parentAcls.onInput(arrivedMs)));
+      const exitCode = await run(interpreter, lines, scripts.length > 1 ? script.name : undefined);
       if (result === 0 || exitCode === ExitCode.unknown) result = exitCode;
       if (exitCode !== 0 && (!options.keepGoing || interpreter.hasGivenUp)) return result;
     }
@@ -151,7 +154,7 @@ function withShell(
 }
 
 /** Checks the scripts, and prints their errors and warnings. @returns True if the scripts may run. */
-async function passesCheck(options: ShellOptions, scripts: readonly Script<string[]>[]): Promise<boolean> {
+async function passesCheck(options: ShellOptions, scripts: readonly Required<Script>[]): Promise<boolean> {
   const { variables, checkOnly, isStrict, json } = options;
   const { checkScripts } = await import("./script/check_script.ts");
   const found = await checkScripts(

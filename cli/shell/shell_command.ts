@@ -3,6 +3,7 @@ import type { Interruption } from "../lib/kit/process/interruption.ts";
 import type { Json } from "../lib/kit/text/json.ts";
 import type { Progress } from "../lib/kit/text/progress.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
+import type { InheritedAcl } from "./acl_notes.ts";
 import type { LineHistory } from "./line_history.ts";
 import type { PendingWrites } from "../lib/subtrees/plans/pending_writes.ts";
 import type { Creation, ParentAcls } from "./parent_acls.ts";
@@ -111,8 +112,8 @@ export interface Answer {
    * and the exit code is 1.
    */
   readonly incomplete?: string;
-  /** Is printed on stderr, unless an earlier answer of this run had a note. */
-  readonly note?: string;
+  /** Gets a note on stderr, unless an earlier answer of this run had the same ACL. */
+  readonly inherited?: InheritedAcl;
 }
 
 /** The command groups, in the order in which the help lists them. */
@@ -252,8 +253,8 @@ export type StepSpec<F extends FlagTable> =
     readonly without?: readonly (keyof F & string)[];
   }
   & ({
-    /** Adds one operation. @returns The note for its answer, if any. @throws {CliError} @throws {ZkError} */
-    add(call: Call<F>, multi: PendingWrites, shell: Shell): string | void;
+    /** Adds one operation. @returns The ACL that it inherits, if any. @throws {CliError} @throws {ZkError} */
+    add(call: Call<F>, multi: PendingWrites, shell: Shell): InheritedAcl | void;
     answer(call: Call<F>, result: TransactionResult, shell: Shell): Answer;
   } | {
     /**

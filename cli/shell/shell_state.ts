@@ -30,6 +30,7 @@ import {
 } from "./watch_text.ts";
 import { checkDataSize, needsRaisedMaxBuffer } from "../lib/connect/large_requests.ts";
 import { showText } from "../lib/kit/text/show.ts";
+import { truncateToWidth } from "../lib/kit/text/table.ts";
 import { notAPattern } from "./resolve_path.ts";
 
 /** A long result is written in pieces of this number of characters. */
@@ -55,6 +56,11 @@ export interface ShellHost {
   readonly json: boolean;
   /** Stops reading from the terminal; the returned function resumes it. */
   readonly pauseTerminal?: () => () => void;
+}
+
+/** @returns The size of the path and the data of a write; 0 for any other call. */
+export function countWrittenBytes({ writes }: ShellCommand, call: Call): number {
+  return writes === true ? Buffer.byteLength(call.text(0)) + (call.data?.length ?? 0) : 0;
 }
 
 /**
@@ -146,7 +152,7 @@ export class ShellState implements Shell {
       const loaded = await this.withInput(command, call);
       const isLocal = this.#client?.plain.state === "disconnected" && command.worksDisconnected?.(call);
       if (command.needsSession && !isLocal) await this.connect();
-      this.parentAcls.expire(true);
+      this.parentAcls.expire();
       return await this.send(command, loaded);
     });
   }
@@ -177,8 +183,9 @@ export class ShellState implements Shell {
     }
     const writesSent = this.#writesSent;
     try {
-      if (command.writes === true && needsRaisedMaxBuffer(call.data?.length)) {
-        await checkDataSize(this.session.ready ?? this.client, call.text(0), call.data?.length);
+      const bytes = countWrittenBytes(command, call);
+      if (needsRaisedMaxBuffer(bytes)) {
+        await checkDataSize(this.session.ready ?? this.client, truncateToWidth(call.text(0), 1_000), bytes);
       }
       return await command.run!(call, this);
     } catch (error) {
@@ -191,6 +198,7 @@ export class ShellState implements Shell {
   /** Waits for `work`, or for a Ctrl-C that is not deferred. `work` may continue in the background. */
   async perform<T>(work: () => Promise<T>): Promise<T> {
     if (this.signal.aborted) this.interruption = new Interruption((line) => this.warn(line));
+    if (this.isPrompt) this.parentAcls.onInput(performance.now());
     const { interruption, interruption: { signal, abandon } } = this;
     const aborted = Promise.withResolvers<never>();
     const idle = Promise.withResolvers<void>();

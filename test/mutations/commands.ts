@@ -71,8 +71,8 @@ export const commands: readonly Mutation[] = [
   ...["mode", "sequential", "ttlMs", "acl"].map((option) => ({
     bug: `create ignores its option ${option} in a transaction`,
     file: "cli/shell/commands/create.ts",
-    from: "readCreateOptions(call);\n      const { acl, note }",
-    to: `{ ...readCreateOptions(call), ${option}: undefined };\n      const { acl, note }`,
+    from: "readCreateOptions(call);\n      const { acl, inherited }",
+    to: `{ ...readCreateOptions(call), ${option}: undefined };\n      const { acl, inherited }`,
     noticedBy: [transactions],
   })),
   ...Object.entries({

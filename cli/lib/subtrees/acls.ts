@@ -19,9 +19,14 @@ export function isAuthEntry({ scheme }: Acl): boolean {
   return scheme === "auth";
 }
 
+/** @returns The permissions that everybody has. */
+export function sumPublicPerms(acl: readonly Acl[]): number {
+  return acl.reduce((sum, { scheme, perms }) => scheme === "world" ? sum | perms : sum, 0);
+}
+
 /** True if not everybody may read a znode with this ACL. */
 export function isProtected(acl: readonly Acl[]): boolean {
-  return acl.length > 0 && !acl.some(({ scheme, perms }) => scheme === "world" && (perms & Perms.read) !== 0);
+  return acl.length > 0 && (sumPublicPerms(acl) & Perms.read) === 0;
 }
 
 /**

@@ -65,13 +65,14 @@ export interface DirectoryPlan {
  *
  * @param znodes Parents before their children, without hidden names.
  * @param options.deleteOthers Delete the files that the subtree lacks. Without it they are an error.
+ * @param options.isReviewed The user sees the plan first, so it may delete most of the directory.
  * @throws {CliError}
  */
 export async function planDirectory(
   directory: string,
   root: string,
   znodes: readonly ZnodeContent[],
-  options: FileOptions & { readonly deleteOthers: boolean },
+  options: FileOptions & { readonly deleteOthers: boolean; readonly isReviewed?: boolean },
 ): Promise<DirectoryPlan> {
   try {
     const exists = statSync(directory, { throwIfNoEntry: false }) !== undefined;
@@ -109,7 +110,7 @@ export async function planDirectory(
     const lost = findLostTopNames([...present.keys()], others, names);
     if (!options.deleteOthers) refuseUnknownFiles(plan, others, znodes.length > 1 && lost.length === 0);
     else if (znodes.length === 1 && others.length > 0) throw refuseEmptySource(plan);
-    else if (lost.length > 0) throw refuseOtherDirectory(plan, lost);
+    else if (lost.length > 0 && !options.isReviewed) throw refuseOtherDirectory(plan, lost);
     return plan;
   } catch (error) {
     throw explainFileError(error, directory, "Nothing was written");
@@ -301,7 +302,7 @@ function refuseOtherDirectory({ root, directory }: DirectoryPlan, lost: readonly
   return wrongUsage(
     `${showText(root)} lacks most top-level names of ${showText(directory)}, so --delete refuses to delete ` +
       `${formatShortList(lost)}. Nothing was written; check the directory. ` +
-      "If it is right, delete those first",
+      "If it is right, add --dry-run, which lists the files. Then --plan with its id deletes them",
   );
 }
 

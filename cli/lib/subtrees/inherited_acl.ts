@@ -7,10 +7,10 @@ import { ifMissing } from "../../../src/client/errors.ts";
 import { decodeAcl, findIdProblem } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
-import { failure } from "../kit/errors.ts";
+import { type CliError, failure } from "../kit/errors.ts";
 import { hasHiddenHash } from "../kit/text/acl_text.ts";
 import { showText } from "../kit/text/show.ts";
-import { fetchAcl, showAcl } from "./acls.ts";
+import { fetchAcl, showAcl, sumPublicPerms } from "./acls.ts";
 import { sendRaw } from "./keeper_server.ts";
 import { withoutOwnEntries } from "./plans/limited_parents.ts";
 
@@ -37,9 +37,31 @@ export async function readParentAcl(client: ZooKeeper, parent: string): Promise<
 }
 
 /**
+ * For an import, which creates a whole subtree at once.
+ *
  * @param remedy How to name an ACL in the calling command, to follow "or".
- * @returns The ACL for a new child.
- * @throws {CliError} If it cannot have the parent's.
+ * @returns The parent's ACL, for a new child.
+ * @throws {CliError} If the session may not see all of it.
+ */
+export function copyParentAcl(
+  parent: string,
+  parentAcl: ParentAcl,
+  path: string,
+  remedy: string,
+): readonly Acl[] {
+  if (parentAcl !== "hidden") {
+    const acl = withoutOwnEntries(parentAcl);
+    if (!hasHiddenHash(acl)) return acl;
+  }
+  const problem = "the server shows it in full only with the admin permission. Log in with --auth or addauth";
+  throw refuse(parent, path, `${problem}, or ${remedy}`, "NOAUTH");
+}
+
+/**
+ * Like {@link copyParentAcl}, for a znode that later requests will write to, or create znodes below.
+ *
+ * @returns The open ACL if the parent's protects nothing.
+ * @throws {CliError} Also if nobody could write the new znode.
  */
 export function inheritAcl(
   parent: string,
@@ -47,24 +69,40 @@ export function inheritAcl(
   path: string,
   remedy: string,
 ): readonly Acl[] {
-  const acl = parentAcl === "hidden" ? [] : withoutOwnEntries(parentAcl);
-  const forAll = acl.reduce((sum, { scheme, perms }) => scheme === "world" ? sum | perms : sum, 0);
-  if ((forAll | Perms.admin) === Perms.all) return openAcl;
-  const refuse = (problem: string, isNoAuth: boolean) =>
-    failure(`${showText(path)} would get the ACL of ${showParent(parent)}, but ${problem}, or ${remedy}`, {
-      code: isNoAuth ? "NOAUTH" : "INVALIDACL",
-      path,
-      sentence: `${isNoAuth ? "Insufficient permission" : "Acl is not valid"} : ${path}`,
-    });
-  if (parentAcl === "hidden" || hasHiddenHash(acl)) {
-    const problem =
-      "the server shows it in full only with the admin permission. Log in with --auth or addauth";
-    throw refuse(problem, true);
-  }
-  const grants = (perms: number) => acl.some((entry) => entry.perms & perms && !findIdProblem(entry));
-  if (grants(Perms.write | Perms.admin)) return acl;
+  if (parentAcl !== "hidden" && countsAsOpen(withoutOwnEntries(parentAcl))) return openAcl;
+  const acl = copyParentAcl(parent, parentAcl, path, remedy);
+  if (grants(acl, Perms.write | Perms.admin)) return acl;
   const problem = `${showAcl(acl, false)} lets nobody write or administer it. Create it elsewhere`;
-  throw refuse(problem, !grants(Perms.create));
+  throw refuse(parent, path, `${problem}, or ${remedy}`, grants(acl, Perms.create) ? "INVALIDACL" : "NOAUTH");
+}
+
+/** For a server's InvalidACL. An old ACL may have a scheme, such as `sasl`, that is now turned off. */
+export function explainRejectedAcl(parent: string, path: string, remedy: string): CliError {
+  const problem =
+    "the server does not accept it: a scheme in it, such as sasl, is turned off. Change it with setAcl";
+  return refuse(parent, path, `${problem}, or ${remedy}`, "INVALIDACL");
+}
+
+/**
+ * True if everybody may create, read and write. The exception is an ACL that reserves deleting for some
+ * users, if the session sees their entries in full and so can pass them on.
+ */
+function countsAsOpen(acl: readonly Acl[]): boolean {
+  const forAll = sumPublicPerms(acl);
+  return (forAll | Perms.admin | Perms.delete) === Perms.all &&
+    ((forAll & Perms.delete) !== 0 || !grants(acl, Perms.delete));
+}
+
+function grants(acl: readonly Acl[], perms: number): boolean {
+  return acl.some((entry) => entry.perms & perms && !findIdProblem(entry));
+}
+
+function refuse(parent: string, path: string, problem: string, code: "NOAUTH" | "INVALIDACL"): CliError {
+  return failure(`${showText(path)} would get the ACL of ${showParent(parent)}, but ${problem}`, {
+    code,
+    path,
+    sentence: `${code === "NOAUTH" ? "Insufficient permission" : "Acl is not valid"} : ${path}`,
+  });
 }
 
 export function showParent(parent: string): string {

@@ -36,7 +36,10 @@ export interface Counter {
   /** The next sequence number before (`from`) and after (`to`) the counter is advanced. */
   readonly from: number;
   readonly to: number;
-  /** True if a child has its number from this counter. With a lower counter, new children sort before it. */
+  /**
+   * True if the source has recorded this counter, and a child has its number from it. With a lower counter,
+   * new children sort before that child.
+   */
   readonly isQueue: boolean;
 }
 
@@ -109,9 +112,9 @@ export function planCounters(
     // The server would delete an empty container that has had a child.
     if (znode.kind === "container" && (old?.children ?? 0) + created === count("delete")) return [];
     const [from, to] = [(old?.sequence ?? 0) + created, znode.sequence!];
-    return from < to
-      ? { action: "advanceCounter", path, from, to, isQueue: inUse.has(znode.relativePath) }
-      : [];
+    // A name such as 0612345678 may be a phone number.
+    const isQueue = !znode.isSequenceGuessed && inUse.has(znode.relativePath);
+    return from < to ? { action: "advanceCounter", path, from, to, isQueue } : [];
   }).sort((one, other) => (one.to - one.from) - (other.to - other.from));
   // The counters that matter come first: those of znodes with a numbered child.
   const isFirst = ({ isQueue, from, to }: Counter) => Number(isQueue && to - from <= stepsMax);

@@ -1,4 +1,5 @@
 import type { ZooKeeper } from "../../../mod.ts";
+import { ifMissing } from "../../../src/client/errors.ts";
 import { type Answer, type Call, defineCommand, type Shell } from "../shell_command.ts";
 import { stepsToJson } from "../../lib/subtrees/plans/plan_text.ts";
 import { describeLowQueues } from "../../lib/subtrees/sequence_counters.ts";
@@ -29,7 +30,9 @@ export const copyCommand = defineCommand({
     "The destination must not exist, but its parent must. Ephemeral znodes are left out, as they belong to a session. " +
     "A copy of up to 1 MB is atomic. Sequence counters are kept; quotas are not.",
   examples: ["cp /app /backup/app"],
-  run: (call, shell) => runTransfer("copy", call, shell),
+  async run(call, shell) {
+    return await runTransfer("copy", call, await readWithProgress(shell.client, call.text(0), shell), shell);
+  },
 });
 
 /** Not in Apache's shell. */
@@ -38,6 +41,7 @@ export const moveCommand = defineCommand({
   family: "znodes",
   usage: "source destination",
   about: "Move a znode and its subtree",
+  flags: { "if-exists": { about: "Do nothing if the source does not exist" } },
   operands: [
     { name: "source", kind: "path" },
     { name: "destination", kind: "path" },
@@ -47,19 +51,29 @@ export const moveCommand = defineCommand({
     "subtrees are copied and then deleted, unless another client has changed a znode meanwhile. " +
     "Sequence counters and quotas are moved too; a move that would lose the counter of a queue is refused. " +
     "TTLs restart. On Apache's servers, containers and TTL znodes become persistent, since their kind is not reported.",
-  examples: ["mv /app /app-old"],
+  examples: ["mv /app /app-old", "mv --if-exists /app/db /app/database"],
   check: (call) => checkMovePaths(call.text(0), call.text(1)),
-  run: (call, shell) => runTransfer("move", call, shell),
+  async run(call, shell) {
+    const [from, to, mayBeMissing] = [call.text(0), call.text(1), call.flags["if-exists"]];
+    // A server that lags behind could miss a source that another client has created.
+    if (mayBeMissing) await shell.client.sync(from);
+    const reading = readWithProgress(shell.client, from, shell);
+    const source = await (mayBeMissing ? reading.catch(ifMissing) : reading);
+    if (source !== null) return await runTransfer("move", call, source, shell);
+    shell.onMissing(from);
+    return { text: null, json: () => ({ from, to, moved: 0, ...stepsToJson([]) }) };
+  },
 });
 
 async function runTransfer(
   op: TransferRequest["op"],
   call: Pick<Call, "text">,
+  source: readonly ZnodeCopy[],
   shell: Shell,
 ): Promise<Answer> {
   const [from, to] = [call.text(0), call.text(1)];
   const { client, interruption } = shell;
-  const transfer = await planTransfer(client, { op, from, to }, await readWithProgress(client, from, shell));
+  const transfer = await planTransfer(client, { op, from, to }, source);
   const { nodes: { length }, skipped } = transfer;
   const writes = op === "move" ? 2 * length : length;
   const { steps, lowQueues } = await reportChanges(

@@ -1,7 +1,11 @@
 import {
+  type Acl,
   type CreateOptions,
   NoAuthError,
+  type NodeAcl,
   NodeExistsError,
+  NoNodeError,
+  Perms,
   type Stat,
   UnimplementedError,
 } from "../../../mod.ts";
@@ -11,9 +15,12 @@ import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
 import { parseDuration } from "../../lib/kit/command_line/flags.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { fetchAcl, isProtected, showAcl, sumPublicPerms } from "../../lib/subtrees/acls.ts";
 import { createZnode } from "../create_znode.ts";
 import { dataFlags } from "../operands.ts";
 import type { Inheritor } from "../parent_acls.ts";
+import { quoteWord } from "../quoting.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { statToJson } from "../stat_text.ts";
 import type { Word } from "../words.ts";
@@ -55,7 +62,8 @@ export const createCommand = defineCommand({
   ],
   details: 'If you omit the data, it is null, which is not the same as empty data (""). ' +
     "The acl is a comma-separated list of scheme:id:perms; perms are letters from cdrwa. " +
-    "Without an acl the znode gets its parent's, and so do the parents that -p creates.",
+    "Without an acl the znode gets its parent's, and so do the parents that -p creates. " +
+    "--if-missing fails if the znode exists and is open, but the acl is not.",
   examples: [
     "create /a hello",
     "create -p /app/config -f config.json",
@@ -103,9 +111,12 @@ export const createCommand = defineCommand({
         isPipeline,
       });
     const present = call.flags["if-missing"] ? client.exists(path).catch(() => null) : null;
+    const presentAcl = present !== null && options.acl !== undefined && !shell.isZkCli
+      ? fetchAcl(client, path).catch((error: Error) => error)
+      : null;
     try {
       const created = await creating;
-      return { ...buildAnswer(call, created.path, created.stat, shell), note: created.note };
+      return { ...buildAnswer(call, created.path, created.stat, shell), inherited: created.inherited };
     } catch (error) {
       if (error instanceof UnimplementedError) throw explainUnimplemented(error, call);
       // The permission and the parent's ACL are checked before the server looks for the znode.
@@ -113,6 +124,7 @@ export const createCommand = defineCommand({
       if (present === null || !(isRefusal || error instanceof NodeExistsError)) throw error;
       const stat = await present;
       if (isRefusal && stat === null) throw error;
+      if (presentAcl !== null) refuseExposedZnode(path, options.acl!, await presentAcl);
       return {
         text: shell.screen === null ? null : `${path} already exists`,
         json: () => ({ path, created: false, stat: stat && statToJson(stat) }),
@@ -124,17 +136,39 @@ export const createCommand = defineCommand({
     without: ["parents", "if-missing"],
     add(call, multi, { client, parentAcls }) {
       const named = readCreateOptions(call);
-      const { acl, note } = named.acl === undefined
+      const { acl, inherited } = named.acl === undefined
         ? parentAcls.inherit(client, call.text(0), (path) => multi.findAcl(path))
-        : { acl: named.acl, note: undefined };
+        : { acl: named.acl, inherited: undefined };
       const options = { ...named, acl };
       multi.create(call.text(0), call.data, call.withStat ? options : withoutStat(options));
-      return note;
+      return inherited;
     },
     answer: (call, result, shell) =>
       buildAnswer(call, result.path, "stat" in result ? result.stat : null, shell),
   },
 });
+
+/**
+ * The next lines would put secrets below a znode that `--if-missing` has not protected. An ACL that is not
+ * open, and that somebody has chosen with `setAcl`, is left to that person.
+ *
+ * @param found The ACL of the existing znode, or the error of that read.
+ * @throws {CliError} @throws {ZkError}
+ */
+function refuseExposedZnode(path: string, named: readonly Acl[], found: NodeAcl | Error): void {
+  if (found instanceof NoAuthError || found instanceof NoNodeError) return;
+  if (found instanceof Error) throw found;
+  const isExposed = sumPublicPerms(found.acl) === Perms.all
+    ? sumPublicPerms(named) !== Perms.all
+    : isProtected(named) && !isProtected(found.acl) && found.stat.aversion === 0;
+  if (!isExposed) return;
+  throw failure(
+    `${showText(path)} has the ACL ${showAcl(found.acl, false)}, which is more open than ` +
+      `the one in this line. Protect it with: setAcl ${quoteWord(path)} ACL. ` +
+      "Add -R for the znodes below it",
+    { code: "NODEEXISTS", path, sentence: `Node already exists: ${path}` },
+  );
+}
 
 function buildAnswer({ flags }: CreateCall, path: string, stat: Stat | null, shell: Shell): Answer {
   if (flags.ephemeral) shell.onEphemeral(path);

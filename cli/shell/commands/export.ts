@@ -46,7 +46,7 @@ export const exportCommand = defineCommand({
     "Without a file the JSON goes to standard output. If the name ends in / or is a directory, each znode becomes a file " +
     "in Solr's layout; ACLs and names that begin with a dot are skipped. Ephemeral znodes and quotas are left out. " +
     "As a safeguard, --delete fails if the exported znode has no children, " +
-    "or if the directory would lose most of its top-level names. " +
+    "and needs --plan if the directory would lose most of its top-level names. " +
     "Apache's servers do not report which znodes are containers or have a TTL, so exports from those servers lack this information.",
   examples: [
     "export /app app.json",
@@ -132,6 +132,7 @@ async function exportDirectory(
   const plan = await planDirectory(file, path, visible, {
     ...makeOptions("compared"),
     deleteOthers: call.flags.delete,
+    isReviewed: call.flags["dry-run"] || call.flags.plan !== undefined,
   });
   requireReviewed(call.flags.plan, () => identifyDirectoryPlan(plan));
   warnOfLosses(path, nodes, visible, shell);

@@ -3,8 +3,9 @@ import { wrongUsage } from "../../lib/kit/errors.ts";
 import { encodeDataForJson } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
 import { escapeData, showText, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
-import { forEachPipelined } from "../../lib/subtrees/subtree.ts";
-import { collectForbidden, walk, walkRequestsMax } from "../../lib/subtrees/walk.ts";
+import { listOldZnodes } from "../../lib/subtrees/old_znodes.ts";
+import { forEachPipelined, listSubtree } from "../../lib/subtrees/subtree.ts";
+import { collectForbidden, walkRequestsMax } from "../../lib/subtrees/walk.ts";
 
 const flags = {
   name: {
@@ -14,6 +15,11 @@ const flags = {
   },
   data: { short: "d", value: "text", kind: "data", about: "Only znodes whose data contains this text" },
   ephemeral: { short: "e", about: "Only ephemeral znodes" },
+  "older-than": {
+    value: "time",
+    about:
+      "Only znodes that were not created or set since this time, such as 7d, nor was anything below them",
+  },
   "with-data": { about: "Print each path with its data" },
 } as const satisfies FlagTable;
 
@@ -25,14 +31,22 @@ const unixWords =
 export const findCommand = defineCommand({
   name: "find",
   family: "znodes",
-  usage: "[-n pattern] [-d text] [-e] [--with-data] path",
+  usage: "[-n pattern] [-d text] [-e] [--older-than time] [--with-data] path",
   about: "List the znodes of a subtree that match all conditions",
   flags,
   operands: [{ name: "path", kind: "path", here: true }],
   details:
+    "For --older-than, a znode is not old if its subtree has an ephemeral znode, or one that this session may not read. " +
+    "With -e it lists the old ephemeral znodes. " +
     "--with-data prints a line for each znode: its path, a tab, and its data with escapes such as \\n. " +
     "With --json, the znodes field has one object per znode, with path, data and encoding.",
-  examples: ["find /app -n '*.json'", "find / -e", "find /config -d 10.0.0.7", "find /config --with-data"],
+  examples: [
+    "find /app -n '*.json'",
+    "find / -e",
+    "find /config -d 10.0.0.7",
+    "find /config --with-data",
+    "find /jobs -n 'job-*' --older-than 7d",
+  ],
   check({ flags: { name, data } }, _typed, words) {
     const word = words.find(({ bare }) => unixWords.test(bare) && [`-n${name}`, `-d${data}`].includes(bare))
       ?.bare;
@@ -42,16 +56,23 @@ export const findCommand = defineCommand({
         `If you mean ${word.slice(0, 2)} ${word.slice(2)}, write the blank`,
     );
   },
+  async dryRun({ flags: { "older-than": time }, pending }) {
+    if (time !== undefined && !pending.some((word) => word.endsWith(time))) await readLimit(time, () => {});
+  },
   async run(call, shell) {
     const path = call.text(0);
     const { client } = shell;
     const forbidden: string[] = [];
     const onError = collectForbidden(forbidden);
-    const fitsName = makeNameFilter(call.flags.name);
-    const fitting: string[] = [];
-    for await (const batch of walk(client, path, { signal: shell.signal, onError })) {
-      fitting.push(...batch.map((znode) => znode.path).filter(fitsName));
-    }
+    const { name, ephemeral, "older-than": time } = call.flags;
+    const options = { signal: shell.signal, onError };
+    const candidates = time === undefined
+      ? await listSubtree(client, path, options)
+      : await listOldZnodes(client, path, await readLimit(time, (line) => shell.warn(line)), {
+        ...options,
+        listsEphemerals: ephemeral,
+      });
+    const fitting = candidates.filter(makeNameFilter(name));
     const withData = call.flags["with-data"];
     const found = await filterByContent(client, fitting, call.flags, shell.signal, onError);
     const paths = [...found.keys()].sort();
@@ -67,6 +88,13 @@ export const findCommand = defineCommand({
     };
   },
 });
+
+/** Reads a time as `zoon purge` does, since the result feeds deletes. @returns Milliseconds since 1970. */
+async function readLimit(time: string, warn: (line: string) => void): Promise<number> {
+  // Imported lazily, because it would slow down the start of every command.
+  const { readTime } = await import("../../lib/kit/text/times.ts");
+  return await readTime(time, "delete", Date.now(), warn);
+}
 
 function makeNameFilter(pattern: string | undefined): (path: string) => boolean {
   if (pattern === undefined) return () => true;

@@ -1,6 +1,7 @@
-import { BadArgumentsError, MultiError, NodeExistsError, ZkError } from "../../../mod.ts";
+import { BadArgumentsError, InvalidAclError, MultiError, NodeExistsError, ZkError } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { inputBytesMax } from "../../../src/io/disk/read_input.ts";
+import { parentPath } from "../../../src/protocol/path.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { explainRefusal } from "../../lib/connect/explain_refusal.ts";
@@ -9,6 +10,7 @@ import type { Interruption } from "../../lib/kit/process/interruption.ts";
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { showText } from "../../lib/kit/text/show.ts";
+import { explainRejectedAcl } from "../../lib/subtrees/inherited_acl.ts";
 import { ApplyError, applyPlan, joinTransaction } from "../../lib/subtrees/plans/apply_plan.ts";
 import { explainApply } from "../../lib/subtrees/plans/explain_apply.ts";
 import { type Change, checkPlan, isDrift, isWrite, type Plan } from "../../lib/subtrees/plans/plan.ts";
@@ -304,6 +306,12 @@ function explainStoppedImport(
   const { flags: { force, plan }, operands: [{ text: path }] } = call;
   if (!force && error.refusal instanceof NodeExistsError && error.refusal.path === path) {
     return alreadyExistsError(path);
+  }
+  if (
+    error.refusal instanceof InvalidAclError && error.state.done === 0 && isDirectoryOperand(call.text(1))
+  ) {
+    const refused = error.refusal.path ?? path;
+    return explainRejectedAcl(parentPath(refused), refused, "import JSON that names ACLs");
   }
   return explainApply(shell.client, error, {
     remedy: adviseOnCompletion(call, error.plan).remedy,

@@ -1,5 +1,6 @@
 import { NodeExistsError, NoNodeError, type Stat } from "../../../mod.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
+import { showText } from "../../lib/kit/text/show.ts";
 import { hasData } from "./has_data.ts";
 import { createZnode } from "../create_znode.ts";
 import { dataFlags, defineVersionFlag, ifDifferentFlag } from "../operands.ts";
@@ -26,6 +27,7 @@ export const setCommand = defineCommand({
     { name: "path", kind: "path" },
     { name: "data", kind: "data" },
   ],
+  details: 'If --if-different writes, it prints "Changed PATH" or "Created PATH" on stderr.',
   examples: [
     "set /a hello",
     "set -p /app/config -f config.json",
@@ -54,9 +56,13 @@ export const setCommand = defineCommand({
     if (same !== null && [undefined, -1, same.version].includes(version)) {
       return buildAnswer(call, same, false);
     }
-    if (!parents) return buildAnswer(call, await client.setData(path, call.data, version));
-    const { stat, note } = await (isPipeline ? setOrCreatePipelined : setOrCreate)(call, shell);
-    return { ...buildAnswer(call, stat), note };
+    const { stat, inherited, isCreated }: Written = parents
+      ? await (isPipeline ? setOrCreatePipelined : setOrCreate)(call, shell)
+      : { stat: await client.setData(path, call.data, version) };
+    if (call.flags["if-different"] && !shell.isZkCli) {
+      shell.warn(`${isCreated ? "Created" : "Changed"} ${showText(path)}`);
+    }
+    return { ...buildAnswer(call, stat), inherited };
   },
   inTransaction: {
     without: ["parents", "if-different"],
@@ -75,13 +81,15 @@ function buildAnswer(call: Call<typeof flags>, stat: Stat | null, changed = true
   };
 }
 
-type Written = Pick<Inheritor, "stat" | "note">;
+type Written = Pick<Inheritor, "stat" | "inherited"> & { readonly isCreated?: true };
 
-function createWithParents(call: Call<typeof flags>, shell: Shell): Promise<Written> {
+async function createWithParents(call: Call<typeof flags>, shell: Shell): Promise<Written> {
   const { client, isPipeline } = shell;
   const [path, options, withStat] = [call.text(0), { parents: true }, call.withStat || call.flags.stat];
-  if (shell.isZkCli) return createZnode(client, path, call.data, options, withStat);
-  return shell.parentAcls.create(client, { path, options }, call.data, { withStat, isPipeline });
+  const created = shell.isZkCli
+    ? await createZnode(client, path, call.data, options, withStat)
+    : await shell.parentAcls.create(client, { path, options }, call.data, { withStat, isPipeline });
+  return { ...created, isCreated: true };
 }
 
 /** Replaces or creates a znode, even while other clients create and delete it. */

@@ -1,11 +1,12 @@
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { printedWarnings } from "../../lib/kit/output.ts";
+import { AclNotes } from "../acl_notes.ts";
 import { formatCommandHelp } from "../help_text.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import type { Answer, Kept } from "../shell_command.ts";
 import { NoServerError } from "../shell_session.ts";
-import type { ShellState } from "../shell_state.ts";
+import { countWrittenBytes, type ShellState } from "../shell_state.ts";
 import { Word } from "../words.ts";
 import { type Mistake, readLine, readWords, type Scope, type Statement } from "./statement.ts";
 import { OpenTransaction, StepError } from "./transaction.ts";
@@ -44,7 +45,7 @@ export class Interpreter implements LineRunner {
   readonly #onWarning: NonNullable<InterpreterOptions["onWarning"]>;
   #transaction: OpenTransaction | null = null;
   #hasToldOfOutput = false;
-  #hasPrintedNote = false;
+  readonly #aclNotes = new AclNotes();
 
   constructor(shell: ShellState, options: InterpreterOptions = {}) {
     this.shell = shell;
@@ -129,7 +130,7 @@ export class Interpreter implements LineRunner {
   /** True if only the unknown ACL of a parent keeps a line from being sent ahead. */
   needsParentAcl(statement: Statement | Mistake): statement is Statement {
     if ("error" in statement || statement.help || statement.command.creates === undefined) return false;
-    this.shell.parentAcls.expire(false);
+    this.shell.parentAcls.expire();
     return this.#mayGoAhead(statement) && this.shell.lacksParentAcl(statement.command, statement.call);
   }
 
@@ -138,7 +139,9 @@ export class Interpreter implements LineRunner {
     const { parentAcls, session: { ready } } = this.shell;
     const next = nextLines.map((text) => readLine(text, this.#variables.lookup, this.#scope(true)));
     const creations = [statement, ...next].flatMap((each) =>
-      each === null || "error" in each || each.help ? [] : each.command.creates?.(each.call) ?? []
+      each === null || "error" in each || each.help || mayBeTooLarge(each)
+        ? []
+        : each.command.creates?.(each.call) ?? []
     );
     // After a failure the line waits for the earlier ones, and then reads by itself.
     if (ready !== null) await parentAcls.load(ready, creations).catch(() => {});
@@ -148,7 +151,8 @@ export class Interpreter implements LineRunner {
     const { shell } = this;
     if (this.isInTransaction || shell.hasWatched || shell.session.ready === null) return false;
     if (shell.mayBeDisconnected || call.flags.file !== undefined) return false;
-    return command.sendsAtOnce?.(call, shell.isPipeline) === true && !needsRaisedMaxBuffer(call.data?.length);
+    return command.sendsAtOnce?.(call, shell.isPipeline) === true &&
+      !mayBeTooLarge({ command, call });
   }
 
   /** A `quit` or a transaction ends with its script. The session and variables carry over to the next. */
@@ -272,9 +276,9 @@ export class Interpreter implements LineRunner {
   #deliverAnswer(statement: Statement, line: Line, answer: Answer | null): Outcome {
     const { name, call } = statement;
     if (answer === null) return { exitCode: 0, line };
-    const { json, value, incomplete, note } = answer;
-    if (note !== undefined && !this.#hasPrintedNote) this.shell.warn(note);
-    this.#hasPrintedNote ||= note !== undefined;
+    const { json, value, incomplete, inherited } = answer;
+    const note = inherited && this.#aclNotes.take(inherited);
+    if (note) this.shell.warn(note);
     if (name !== null) {
       this.#variables.set(
         name,
@@ -327,6 +331,11 @@ export class Interpreter implements LineRunner {
     this.shell.warn(`zoon: ${problem}`);
     return this.#hasToldOfOutput = true;
   }
+}
+
+/** The server would disconnect at such a line, or at the read of its parent's ACL. */
+function mayBeTooLarge({ command, call }: Pick<Statement, "command" | "call">): boolean {
+  return needsRaisedMaxBuffer(countWrittenBytes(command, call));
 }
 
 /** A variable set by `echo` inherits `isPending` and `emptyPart` from the echoed words. */

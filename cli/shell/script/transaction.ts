@@ -7,9 +7,10 @@ import { PendingWrites } from "../../lib/subtrees/plans/pending_writes.ts";
 import { describeRace } from "../../lib/subtrees/plans/plan_text.ts";
 import { computeNeededBufferBytes } from "../../lib/subtrees/plans/write_sizes.ts";
 import type { Line } from "../line_runner.ts";
+import { explainRejectedParentAcl } from "../parent_acls.ts";
 import type { Answer, FlagTable, Shell, StepSpec } from "../shell_command.ts";
 import type { Statement } from "./statement.ts";
-import { checkRequestSize } from "../../lib/connect/large_requests.ts";
+import { checkDataSize, checkRequestSize } from "../../lib/connect/large_requests.ts";
 
 /** A line between `begin` and `commit`. */
 export interface Step extends Statement {
@@ -61,20 +62,15 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   const multi = new PendingWrites(shell.client);
   /** For each step: the index after its last operation, and the function that builds its answer. */
   const added: { end: number; finish: (results: TransactionResult[]) => Promise<Answer> | Answer }[] = [];
-  const { client, parentAcls } = shell;
-  parentAcls.expire(true);
-  await parentAcls.load(client, steps.flatMap(({ command, call }) => command.creates?.(call) ?? []))
-    .catch(async (error: unknown) => {
-      throw await explainRefusal(error, shell.session.ready);
-    });
+  await loadParentAcls(steps, shell);
   for (const { spec, call, line } of steps) {
     const start = multi.size;
     try {
       if ("add" in spec) {
-        const note = spec.add(call, multi, shell) ?? undefined;
+        const inherited = spec.add(call, multi, shell) ?? undefined;
         added.push({
           end: multi.size,
-          finish: (results) => ({ ...spec.answer(call, results[start], shell), note }),
+          finish: (results) => ({ ...spec.answer(call, results[start], shell), inherited }),
         });
       } else {
         const finish = await spec.join(call, multi, shell);
@@ -84,7 +80,7 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
       throw new StepError(line, "add" in spec ? error : await explainRefusal(error, shell.session.ready));
     }
   }
-  for (const path of multi.writtenPaths) parentAcls.forget(path);
+  for (const path of multi.writtenPaths) shell.parentAcls.forget(path);
   let results: TransactionResult[];
   try {
     await checkSize(multi, shell);
@@ -109,6 +105,19 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   return answers;
 }
 
+/** @throws {CliError} @throws {ZkError} */
+async function loadParentAcls(steps: readonly Step[], { client, parentAcls, session }: Shell): Promise<void> {
+  const creations = steps.flatMap(({ command, call }) => command.creates?.(call) ?? []);
+  const pathBytes = creations.reduce((most, { path }) => Math.max(most, Buffer.byteLength(path)), 0);
+  try {
+    await checkDataSize(session.ready ?? client, null, pathBytes);
+    parentAcls.expire();
+    await parentAcls.load(client, creations);
+  } catch (error) {
+    throw await explainRefusal(error, session.ready);
+  }
+}
+
 /** @throws {CliError} If the transaction is too large for the server. @throws {ZkError} */
 async function checkSize(multi: PendingWrites, shell: Shell): Promise<void> {
   const size = await multi.measure();
@@ -126,7 +135,15 @@ async function checkSize(multi: PendingWrites, shell: Shell): Promise<void> {
   });
 }
 
-async function explainStep({ spec }: Step, { code, cause }: MultiError, shell: Shell): Promise<unknown> {
+async function explainStep(
+  { spec, command, call }: Step,
+  { code, cause }: MultiError,
+  shell: Shell,
+): Promise<unknown> {
+  const creation = command.creates?.(call);
+  if (code === ErrorCode.invalidACL && creation && creation.options.acl === undefined) {
+    return explainRejectedParentAcl(shell.client, creation.path);
+  }
   const race = "join" in spec ? describeRace(cause) : null;
   if (race !== null) {
     const details = {

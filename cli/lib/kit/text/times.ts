@@ -17,11 +17,17 @@ const exactLocal = /^(\d{4}-\d\d-\d\d([T ]\d\d:[\d:.,]+)?|(today|yesterday) \d\d
  * Warns if the text has several meanings, and says how it read a guess. On a terminal, and before a command
  * writes or deletes, it also says so for an exact local time: the runtime's zone may not be the machine's.
  *
+ * @param warn Prints a line on stderr.
  * @returns Milliseconds since 1970.
  * @throws {CliError} If the text is not a time, or the time is in the future. Also if it has several
  *   meanings, and a person at a terminal would delete by it.
  */
-export async function readTime(text: string, use: TimeUse, nowMs: number = Date.now()): Promise<number> {
+export async function readTime(
+  text: string,
+  use: TimeUse,
+  nowMs: number = Date.now(),
+  warn = (line: string) => writeErr(`${line}\n`),
+): Promise<number> {
   const quoted = JSON.stringify(text);
   const found = (readZxid(text) === null ? await parseTime(text, nowMs) : null) ??
     { problem: 'is not a time. Examples: "2h ago", "yesterday 14:00", 2026-12-21T08:00:00Z' };
@@ -41,9 +47,9 @@ export async function readTime(text: string, use: TimeUse, nowMs: number = Date.
     if (use === "delete" && (isTerminal(0) || isTerminal(2))) {
       throw wrongUsage(`${quoted} can mean ${time}${doubt}`);
     }
-    writeErr(`zoon: warning: ${quoted} is read as ${time}${doubt}\n`);
+    warn(`zoon: warning: ${quoted} is read as ${time}${doubt}`);
   } else if (!quietSpellings.some((pattern) => pattern.test(text.trim()))) {
-    writeErr(`zoon: ${quoted} is read as ${time}\n`);
+    warn(`zoon: ${quoted} is read as ${time}`);
   }
   return timeMs;
 }

@@ -11,7 +11,7 @@ import { showText } from "../../kit/text/show.ts";
 import { fetchAcl, findLockout, findViolatedIdSyntax, isAuthEntry, isSameAcl } from "../acls.ts";
 import { type Exposure, exposures, findExposedZnodes, findExposureRefusal } from "./exposed_data.ts";
 import { hasOwnEntries, LimitedParents, withoutOwnEntries } from "./limited_parents.ts";
-import { inheritAcl, readParentAcl } from "../inherited_acl.ts";
+import { copyParentAcl, readParentAcl } from "../inherited_acl.ts";
 import type { Logins } from "../logins.ts";
 import { newZnode, type PendingWrites, type TargetZnode, toTargetZnode } from "./pending_writes.ts";
 import {
@@ -449,7 +449,7 @@ class Planner {
         const acl = pending?.findAcl(path) ?? await readParentAcl(this.#client, path);
         if (acl === null) throw createZkError(ErrorCode.noNode, { op: "getAcl", path });
         const remedy = "import JSON that names ACLs, without --no-acls";
-        acls.set(path, inheritAcl(path, acl, tops.get(path)![0], remedy));
+        acls.set(path, copyParentAcl(path, acl, tops.get(path)![0], remedy));
       },
     );
     return changes.map((change) => {

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { quoteForShell } from "../../../../cli/lib/kit/text/shell_word.ts";
 import { fourLetterWord } from "../../../../src/local_ensemble/four_letter_word.ts";
-import { connect } from "../../../../mod.ts";
+import { connect, Perms } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import { expectFailure } from "../../../kit/failure.ts";
 import { Chance } from "../../../kit/memory/chance.ts";
@@ -73,6 +73,29 @@ test("wait ends with 1 for no, and with 3 if nothing listens", async () => {
   expect((await runInTime(words)).code).toBe(1);
   expect((await runShell(["-s", `127.0.0.1:${await freePort()}`, ...words])).code).toBe(3);
 });
+
+test.each(["-k", "--pipeline"])(
+  "with %s, a line sees what another client did before it arrived",
+  async (flag) => {
+    const [zk, parent] = [fixture.zk, `/fresh${flag}`];
+    await using shell = startZoon(["shell", "-s", fixture.server.address, flag], { keepsInputOpen: true });
+    let count = 0;
+    const send = async (line: string) => {
+      shell.child.stdin!.write(`${line}\necho done ${++count}\n`);
+      await shell.printed(`done ${count}\n`);
+    };
+    await send(`create ${parent}/a`);
+    await zk.create(parent, null);
+    await send(`create ${parent}/a`);
+    await zk.delete(`${parent}/a`);
+    await zk.delete(parent);
+    await send(`set -p ${parent}/b x`);
+    const acl = [{ scheme: "world", id: "anyone", perms: Perms.create | Perms.read | Perms.admin }];
+    await zk.setAcl(parent, acl);
+    await send(`create ${parent}/c`);
+    expect([await textOf(`${parent}/b`), (await zk.getAcl(`${parent}/c`)).acl]).toEqual(["x", acl]);
+  },
+);
 
 test("a server that is silent does not keep a command from the others", async () => {
   const silent = createServer((socket) => socket.on("error", () => {}).resume());

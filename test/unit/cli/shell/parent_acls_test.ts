@@ -3,7 +3,7 @@ import { describe, expect, spyOn, test } from "bun:test";
 import { showAcl } from "../../../../cli/lib/subtrees/acls.ts";
 import { runAll, runUntilFailure } from "../../../../cli/shell/script/run_script.ts";
 import { ZkCli } from "../../../../cli/shell/zkcli/zkcli.ts";
-import type { ZooKeeper } from "../../../../mod.ts";
+import { Perms, type ZooKeeper } from "../../../../mod.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { Chance } from "../../../kit/memory/chance.ts";
 import { countCases } from "../../../kit/runner/quick_run.ts";
@@ -48,7 +48,7 @@ async function withTeam(acl = "auth::cdrwa") {
 }
 
 describe.each([...ways])("%s", (way) => {
-  test("create, set -p, their parents and transactions inherit, with one note", async () => {
+  test("create, set -p, their parents and transactions inherit, with a note for each ACL", async () => {
     const server = new MemoryServer();
     const { code, err } = await run(
       server,
@@ -57,7 +57,10 @@ describe.each([...ways])("%s", (way) => {
         `create -p /team/b/named "" ${open}; create /team/b/named/c; ` +
         "begin; create /team/t; create /team/t/u; create /v x auth::rwc; create /v/w; commit; create /free",
     );
-    expect([code, err]).toEqual([0, note]);
+    expect([code, err]).toEqual([
+      0,
+      `${note}New znodes get their parent's ACL. Below /v, that is auth::crw\n`,
+    ]);
     const { "/team/b/named": named, "/team/b/named/c": below, "/free": free, "/v": v, "/v/w": w, ...rest } =
       await listAcls(server);
     expect([named, below, free, v, w]).toEqual([open, open, open, "digest:bob:x:crw", "digest:bob:x:crw"]);
@@ -93,15 +96,91 @@ describe.each([...ways])("%s", (way) => {
     expect(Object.values(await listAcls(server))).toEqual(Array(5).fill(bob));
   });
 
-  test("below a parent where everybody has cdrw, the znode is open, without a note", async () => {
-    const server = await withTeam("auth::a,world:anyone:cdrw");
-    expect(await run(server, way, "create /team/a", {})).toMatchObject({ code: 0, err: "" });
-    expect((await listAcls(server))["/team/a"]).toBe(open);
+  test.each([
+    "auth::a,world:anyone:cdrw",
+    "world:anyone:crw",
+    "world:anyone:crwa",
+    "auth::cdrwa,world:anyone:crw",
+  ])(
+    "below %s, a stranger's znodes are open, without a note",
+    async (acl) => {
+      const server = await withTeam(acl);
+      expect(await run(server, way, "create -p /team/a/b; delete /team/a/b", {})).toMatchObject({
+        code: 0,
+        err: "",
+      });
+      expect((await listAcls(server))["/team/a"]).toBe(open);
+    },
+  );
+
+  test("an administrator passes on an ACL that reserves deleting", async () => {
+    const server = await withTeam("auth::cdrwa,world:anyone:crw");
+    await run(server, way, "create /team/a");
+    expect((await listAcls(server))["/team/a"]).toBe(`${bob},world:anyone:crw`);
+  });
+
+  test("each different ACL gets one note, up to five", async () => {
+    const server = new MemoryServer();
+    const perms = ["cra", "cra", "cwa", "cda", "ca", "cdra", "cdwa"];
+    await run(server, way, perms.map((each, at) => `create /p${at} "" world:anyone:${each}`).join("; "));
+    const { err } = await run(
+      server,
+      way,
+      perms.map((_, at) => `create /p${at}/a; create /p${at}/b`).join("; "),
+    );
+    expect(err.match(/(?<=Below )\S+(?=,)/g)).toEqual(["/p0", "/p2", "/p3", "/p4", "/p5"]);
+  });
+
+  test("parents that the script creates with one named ACL share a note", async () => {
+    const script = 'create /team "" auth::cdrwa; create /team/a; create /b "" auth::cdrwa; create /b/a';
+    expect(await run(new MemoryServer(), way, script)).toMatchObject({ code: 0, err: note });
+  });
+
+  test("if the server rejects the parent's ACL, the error says so, and its advice works", async () => {
+    const server = await withTeam(open);
+    const client = await server.connect();
+    const getAcl = client.getAcl.bind(client);
+    const acl = [{ scheme: "retired", id: "bob", perms: Perms.all }];
+    using _acl = spyOn(client, "getAcl").mockImplementation(async (path) => ({ ...await getAcl(path), acl }));
+    using _connect = spyOn(server, "connect").mockResolvedValue(client);
+    for (const line of [
+      "create /team/a",
+      "set -p /team/a/b x",
+      `create -p /team/a/b x ${open}`,
+      "begin; create /team/a; commit",
+    ]) {
+      const { code, err } = await run(server, way, line);
+      expect([code, err], line).toEqual([
+        1,
+        expect.stringMatching(
+          "/team/a would get the ACL of /team, but the server does not accept it.*create /team/a DATA ACL",
+        ),
+      ]);
+    }
+    expect((await run(server, way, "create /team/a x retired:bob:cdrwa")).err).not.toContain("would get");
+    expect((await run(server, way, `create /team/a x ${open}; create --if-missing /team/a`)).code).toBe(0);
+  });
+
+  test.each([
+    [1, `create /a "" ${open}`, "auth::cdrwa"],
+    [1, `create /a "" ${open}`, "auth::cdrwa,world:anyone:r"],
+    [1, `create /a "" auth::cdrwa; setAcl /a ${open}`, "auth::cdrwa"],
+    [1, 'create /a "" auth::cdrwa,world:anyone:r', "auth::cdrwa"],
+    [0, 'create /a "" auth::cdrwa', "auth::cdrwa"],
+    [0, 'create /a "" auth::cdrw', "auth::cdrwa"],
+    [0, 'create /a "" auth::cdrwa,world:anyone:r', "auth::cdrwa,world:anyone:r"],
+    [0, 'create /a "" auth::cdrwa; setAcl /a auth::cdrwa,world:anyone:r', "auth::cdrwa"],
+    [0, 'create /a "" ip:10.0.0.1:cdrwa', "auth::cdrwa"],
+    [0, "create /a", open],
+    [0, "create /a", `auth::cdrwa,${open}`],
+  ])("create --if-missing exits with %d after %s, if it names %s", async (code, before, acl) => {
+    const result = await run(new MemoryServer(), way, `${before}; create --if-missing /a "" ${acl}`);
+    expect([result.code, result.err]).toEqual([code, code === 0 ? "" : expect.stringContaining("setAcl")]);
   });
 
   test.each([
     ["auth::cdrwa,world:anyone:cw", "only with the admin permission"],
-    ["auth::cdrwa,world:anyone:crw", "only with the admin permission"],
+    ["auth::cdrwa,world:anyone:cr", "only with the admin permission"],
     ["world:anyone:cr", "lets nobody write or administer it"],
   ])("%s is not inherited, and the advice works", async (acl, problem) => {
     const server = await withTeam(acl);
@@ -112,6 +191,18 @@ describe.each([...ways])("%s", (way) => {
     const script =
       `create -p /team/a x ${open}; set -p /team/a y; create --if-missing /team/a; set -p /team/a/b z`;
     expect(await run(server, way, script, {})).toMatchObject({ code: 0, err: "" });
+  });
+
+  test("a path above jute.maxbuffer is refused before its parents are read", async () => {
+    const path = "/a".repeat(600_000);
+    for (const line of [`create -p ${path}`, `set -p ${path} x`, `begin; create ${path}; commit`]) {
+      const { code, out, err } = await run(new MemoryServer(), way, `create /first; ${line}`);
+      expect([code, out, err]).toEqual([
+        1,
+        "Created /first\n",
+        expect.stringContaining("Raise jute.maxbuffer"),
+      ]);
+    }
   });
 
   test("a script reads a parent once, and sends no sync", async () => {
@@ -134,6 +225,16 @@ test("an ACL that another client has changed counts after a second", async () =>
   await run(server, "-k", "setAcl /team auth::cdrwa");
   now.mockReturnValue(6_000);
   await runUntilFailure(interpreter, ["create /team/b"]);
+  expect(await listAcls(server)).toEqual({ "/team": bob, "/team/a": open, "/team/b": bob });
+});
+
+test("the prompt reads the parent for each line", async () => {
+  const server = await withTeam(open);
+  using _ = spyOn(performance, "now").mockReturnValue(5_000);
+  const prompt = shellOn(await server.connect({ logins }), { source: "prompt" });
+  await prompt.run("create /team/a");
+  await run(server, "-k", "setAcl /team auth::cdrwa");
+  await prompt.run("create /team/b");
   expect(await listAcls(server)).toEqual({ "/team": bob, "/team/a": open, "/team/b": bob });
 });
 

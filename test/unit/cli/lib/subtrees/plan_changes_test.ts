@@ -1,6 +1,6 @@
 /** What an import plans, refuses and says. */
 import { describe, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { planChanges } from "../../../../../cli/lib/subtrees/plans/plan_changes.ts";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
@@ -173,15 +173,17 @@ describe("export --delete into a directory that would lose most of its names", (
     expect(await exportOver("item-2", "README")).toMatchObject({ code: 0, files: ["item-2"] });
   });
 
-  test("says how to replace the items of a queue that have children", async () => {
+  test("lists the files with --dry-run, and deletes them with that plan", async () => {
     const server = await new ImportServer().plant({ "/q": [""], "/q/item-2": [""], "/q/item-2/a": ["2"] });
     const directory = makeTempDir();
     await Bun.write(join(directory, "item-1/a"), "1");
     const line = `export --delete /q ${directory}`;
-    rmSync(/to delete (\S+)\. .* delete those first/.exec((await server.run(line)).err)![1], {
-      recursive: true,
-    });
-    expect([(await server.run(line)).code, readdirSync(directory)]).toEqual([0, ["item-2"]]);
+    expect((await server.run(line)).err).toMatch(/add --dry-run.*--plan/);
+    const { out } = await server.run(`${line} --dry-run`);
+    expect([out, readdirSync(directory)]).toEqual([expect.stringContaining("item-1/a"), ["item-1"]]);
+    expect([(await server.run(`${line} --plan 0`)).code, readdirSync(directory)]).toEqual([1, ["item-1"]]);
+    const { code } = await server.run(`${line} --plan ${/^plan (.*)/m.exec(out)![1]}`);
+    expect([code, readdirSync(directory)]).toEqual([0, ["item-2"]]);
   });
 
   test("replaces the items of a queue", async () => {
@@ -388,6 +390,17 @@ describe("ACLs without --acls", () => {
       "only with the admin permission",
     );
   });
+
+  test.each([`${ci},world:anyone:cdrw`, "world:anyone:cdr", "world:anyone:crw"])(
+    "a directory gets exactly %s from its parent",
+    async (acl) => {
+      const server = await new ImportServer().plant({ "/app": ["", acl] });
+      const directory = makeTempDir();
+      writeFileSync(join(directory, "a"), "1");
+      expect((await server.run(`import /app/x ${directory}`, asCi)).code).toBe(0);
+      expect(server.read()).toMatchObject({ "/app/x": ["", acl], "/app/x/a": ["1", acl] });
+    },
+  );
 });
 
 test("without -f a path that exists is refused, and so is a missing parent", async () => {
@@ -429,3 +442,18 @@ test("a plan syncs first, reads many znodes in batches, and reports its progress
   });
   expect([opCodes[0], opCodes.includes(OpCode.multiRead), compared]).toEqual([OpCode.sync, true, 200]);
 });
+
+test.each(["0000500000", "0612345678"])(
+  "a counter that is guessed from the name %s fails no import",
+  async (name) => {
+    const server = new ImportServer();
+    const directory = makeTempDir();
+    writeFileSync(join(directory, name), "1");
+    for (
+      const line of [`import /a ${directory}`, `import /b ${saveJson({ "/b": [""], [`/b/${name}`]: ["1"] })}`]
+    ) {
+      const { code, err } = await server.run(line);
+      expect([code, err]).toEqual([0, expect.not.stringContaining("consumers")]);
+    }
+  },
+);
