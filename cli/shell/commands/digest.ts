@@ -1,3 +1,4 @@
+import { describeEmptyValue } from "../../lib/kit/command_line/value_warnings.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { defineCommand } from "../shell_command.ts";
 
@@ -18,6 +19,8 @@ export const digestCommand = defineCommand({
     const credentials = call.text(0);
     const colon = credentials.indexOf(":");
     if (colon <= 0) throw wrongUsage("digest takes user:password");
+    // The user name alone would open each znode with this hash in its ACL.
+    if (colon === credentials.length - 1) throw wrongUsage(describeEmptyValue("The password"));
     // Imported lazily, because it would slow down the start of every command.
     const { createHash } = process.getBuiltinModule("node:crypto");
     const hash = createHash("sha1").update(credentials).digest("base64");
