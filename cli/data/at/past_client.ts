@@ -32,6 +32,7 @@ type Reads = Pick<
   | "multiRead"
   | "onState"
   | "rawRequest"
+  | "sync"
 >;
 
 /** @returns A read-only client backed by a tree that was loaded from files. */
@@ -75,6 +76,10 @@ class PastClient implements Reads {
 
   async getAllChildrenNumber(path: string): Promise<number> {
     return this.#tree.countDescendants(await this.#find("getAllChildrenNumber", path));
+  }
+
+  sync(): Promise<void> {
+    return Promise.resolve();
   }
 
   onState(): () => void {
