@@ -102,7 +102,9 @@ export class FanOutLoad extends WatchLoad {
     if (this.share.ops === null || this.#roundMs >= this.beganMs) {
       this.recordSuccess(tagOf.watch, this.#changedMs, Math.max(...this.#toldMs) - machineClockMs(0));
       for (const [server, ms] of this.#changedMs < this.beganMs ? [] : this.#toldMs.entries()) {
-        if (ms > 0) this.serverLatencies.add(server, tagOf.watch, ms - machineClockMs(this.#changedMs));
+        if (ms > 0) {
+          this.serverLatencies.getTally(server, "watch").addLatency(ms - machineClockMs(this.#changedMs));
+        }
       }
     }
     this.#becomeIdle();

@@ -48,11 +48,11 @@ export abstract class Load implements Worker {
   protected readonly random: Random;
   /** See {@link findAddedWaitMs}. */
   protected readonly addedWaitMs: number;
-  protected readonly counters = new Counters();
+  protected readonly counters: Counters;
   protected readonly silences = new Silences();
   /** Successes by index of the server. */
   protected readonly served: Float64Array;
-  protected serverLatencies: ServerLatencies;
+  protected readonly serverLatencies: ServerLatencies;
   protected phase: "connecting" | "warming" | "measuring" | "draining" | "ended" = "connecting";
   /** Requests left to send. */
   protected left = Infinity;
@@ -86,6 +86,7 @@ export abstract class Load implements Worker {
     this.share = share;
     this.addedWaitMs = findAddedWaitMs(plan);
     this.random = seededRandom(chooseSeed(plan, share));
+    this.counters = new Counters(plan.servers.length);
     this.served = new Float64Array(plan.servers.length);
     this.serverLatencies = new ServerLatencies(plan.servers.length);
   }
@@ -144,7 +145,7 @@ export abstract class Load implements Worker {
     const own = this.buildFinalReport(nowMs, this.beganMs + timedMs);
     const spanMs = this.#isFinished ? this.measureSpanMs(timedMs) : undefined;
     const corrections = spanMs === undefined ? undefined : this.#corrections;
-    if (this.isCounting) this.#onTick({ ...this.counters.drainTick(elapsedMs), corrections });
+    if (this.isCounting) this.#sendTick({ ...this.counters.drainTick(elapsedMs), corrections });
     this.phase = "ended";
     const { user, system } = process.cpuUsage(this.#cpuAtBegin);
     this.#ended.resolve({
@@ -216,15 +217,12 @@ export abstract class Load implements Worker {
   protected recordSuccess(tag: number, sentMs: number, nowMs: number, server?: number): boolean {
     if (!this.#shouldCount(sentMs)) return false;
     if (this.phase === "draining") {
-      this.#recordWait(tag, nowMs - sentMs, server);
+      this.counters.recordWait(tag, nowMs - sentMs, 1, server);
       if (sentMs >= this.beganMs) this.#corrections[tag]++;
     } else if (this.phase === "measuring" && sentMs < this.beganMs && this.awaitsLastReplies) {
       this.counters.recordWarmUpSuccess(tag, nowMs - sentMs);
       this.#corrections[tag]--;
-    } else {
-      this.counters.recordSuccess(tag, nowMs - sentMs);
-      if (server !== undefined) this.serverLatencies.add(server, tag, nowMs - sentMs);
-    }
+    } else this.counters.recordSuccess(tag, nowMs - sentMs, server);
     if (server !== undefined) this.served[server]++;
     this.silences.addSuccess(sentMs, nowMs);
     if (isWriteTag(tag)) this.#writeSilences.addSuccess(sentMs, nowMs);
@@ -235,7 +233,7 @@ export abstract class Load implements Worker {
   protected recordFailure(tag: number, name: string, sentMs: number, nowMs?: number, server?: number): void {
     if (!this.#shouldCount(sentMs)) return;
     this.counters.recordFailure(tag, name);
-    if (nowMs !== undefined) this.#recordWait(tag, nowMs - sentMs, server);
+    if (nowMs !== undefined) this.counters.recordWait(tag, nowMs - sentMs, 1, server);
     this.#addFailure(tag, sentMs, nowMs ?? performance.now());
   }
 
@@ -245,19 +243,21 @@ export abstract class Load implements Worker {
     this.#addFailure(tag, sentMs, nowMs);
     if (nowMs - sentMs < overdueMs) return;
     this.counters.recordFailure(tag, "NOTANSWERED");
-    this.#recordWait(tag, nowMs - sentMs, server);
+    this.counters.recordWait(tag, nowMs - sentMs, 1, server);
   }
 
   /** Counts requests that were due but are still unsent at the end of the run. */
   protected recordUnsent(tag: number, dueMs: number, nowMs: number, server: number, times: number): void {
     this.#addFailure(tag, dueMs, nowMs);
     this.counters.recordFailure(tag, "NOTSENT", times);
-    this.#recordWait(tag, nowMs - dueMs, server, times);
+    this.counters.recordWait(tag, nowMs - dueMs, times, server);
   }
 
-  #recordWait(tag: number, waitedMs: number, server: number | undefined, times = 1): void {
-    this.counters.recordWait(tag, waitedMs, times);
-    if (server !== undefined) this.serverLatencies.add(server, tag, waitedMs, times);
+  #sendTick(tick: Tick): void {
+    for (const { server, operation, ...samples } of tick.operations) {
+      if (server !== undefined) this.serverLatencies.getTally(server, operation).add(samples);
+    }
+    this.#onTick(tick);
   }
 
   #addFailure(tag: number, sentMs: number, nowMs: number): void {
@@ -281,7 +281,7 @@ export abstract class Load implements Worker {
       const before = this.phase;
       const endAtMs = this.share.ops === null ? this.plan.durationMs : Infinity;
       if (before === "warming") this.#beginMeasuring(ms);
-      else this.#onTick(this.counters.drainTick(atMs, Math.max(0, ms - this.oldestPendingMs())));
+      else this.#sendTick(this.counters.drainTick(atMs, Math.max(0, ms - this.oldestPendingMs())));
       if (atMs === endAtMs) this.phase = "draining";
       this.#nextAtMs = Math.min(atMs + tickMs, atMs < endAtMs ? endAtMs : Infinity);
       this.#nextMs = this.beganMs + this.#nextAtMs;
@@ -304,7 +304,6 @@ export abstract class Load implements Worker {
   #beginMeasuring(atMs: number): void {
     this.counters.drainTick(0);
     this.served.fill(0);
-    this.serverLatencies = new ServerLatencies(this.plan.servers.length);
     this.phase = "measuring";
     this.beganMs = atMs;
     this.left = this.share.ops ?? Infinity;

@@ -1,7 +1,7 @@
-import { isWriteTag } from "./operations.ts";
+import { isWrite, type OperationName } from "./operations.ts";
 import { Tally, type TallyShare } from "./tally.ts";
 
-/** The latencies of the reads or of the writes at one server. @see {@link Tally.latenciesUs} */
+/** The latencies of the reads or of the writes at one server. */
 export interface ServerSamples extends TallyShare {
   /** Index among the servers of the plan. */
   readonly server: number;
@@ -17,8 +17,8 @@ export class ServerLatencies {
     this.#tallies = Array.from({ length: 2 * servers }, () => new Tally());
   }
 
-  add(server: number, tag: number, ms: number, times = 1): void {
-    this.#tallies[2 * server + (isWriteTag(tag) ? 1 : 0)].addLatency(ms, times);
+  getTally(server: number, operation: OperationName): Tally {
+    return this.#tallies[2 * server + Number(isWrite(operation))];
   }
 
   serialize(): ServerSamples[] {

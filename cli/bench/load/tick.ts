@@ -14,7 +14,9 @@ export interface Tick {
   readonly atMs: number;
   /** Age of the oldest request without a reply at that time; 0 if there is none. */
   readonly waitingMs: number;
-  readonly operations: readonly (TallyShare & { readonly operation: OperationName })[];
+  /** An entry for each operation at each server. `server` is an index, and absent for other requests. */
+  readonly operations:
+    readonly (TallyShare & { readonly operation: OperationName; readonly server?: number })[];
   /**
    * Only in the last tick of a load that knows its span (`span.ts`). By tag: the successes that began during
    * the measurement, minus those that ended during it.
@@ -74,13 +76,20 @@ export interface WorkerEnd {
 
 /**
  * Measurements since the last tick. An operation is given by its tag: its index among the operations' names.
+ * A server is given by its index, or not at all if the request belongs to no single server.
  */
 export class Counters {
-  readonly #tallies = operationNames.map(() => new Tally());
+  /** A tally for each operation: first without a server, then at each server. A request is in only one. */
+  readonly #tallies: Tally[];
 
-  recordSuccess(tag: number, latencyMs: number): void {
-    this.#tallies[tag].done++;
-    this.recordWait(tag, latencyMs);
+  constructor(servers = 0) {
+    this.#tallies = Array.from({ length: (servers + 1) * operationNames.length }, () => new Tally());
+  }
+
+  recordSuccess(tag: number, latencyMs: number, server?: number): void {
+    const tally = this.#getTally(tag, server);
+    tally.done++;
+    tally.addLatency(latencyMs);
   }
 
   /**
@@ -93,8 +102,8 @@ export class Counters {
   }
 
   /** Records a latency sample without counting a successful request. */
-  recordWait(tag: number, waitedMs: number, times = 1): void {
-    this.#tallies[tag].addLatency(waitedMs, times);
+  recordWait(tag: number, waitedMs: number, times = 1, server?: number): void {
+    this.#getTally(tag, server).addLatency(waitedMs, times);
   }
 
   recordFailure(tag: number, name: string, times = 1): void {
@@ -103,11 +112,17 @@ export class Counters {
 
   /** @returns The measurements since the last call, and resets the counters. */
   drainTick(atMs: number, waitingMs = 0): Tick {
-    const operations = this.#tallies.flatMap((tally, tag) => {
+    const { length } = operationNames;
+    const operations = this.#tallies.flatMap((tally, at) => {
       if (tally.latenciesUs.count + tally.done + tally.failed === 0) return [];
-      this.#tallies[tag] = new Tally();
-      return { operation: operationNames[tag], ...tally.serialize() };
+      this.#tallies[at] = new Tally();
+      const server = Math.floor(at / length) - 1;
+      return { operation: operationNames[at % length], ...server >= 0 && { server }, ...tally.serialize() };
     });
     return { atMs, waitingMs, operations };
+  }
+
+  #getTally(tag: number, server = -1): Tally {
+    return this.#tallies[(server + 1) * operationNames.length + tag];
   }
 }
