@@ -65,8 +65,10 @@ export function formatHtml(
   const element = (tag: string) => ({ text: raw, style }: Line) =>
     `<${tag}${style === undefined ? "" : ` class="${style}"`}>${text(raw)}</${tag}>`;
   const paragraphs = (lines: readonly string[]) => each(lines, (line) => element("p")({ text: line }));
-  // A table with few variants is no wider than a chart, so it goes beside the first chart.
-  const isNarrow = tables.some(({ isComparison, columns }) => isComparison && columns.length <= 5);
+  // A table with few variants and short labels is no wider than a chart, so it goes beside the first chart.
+  const isNarrow = tables.some(({ isComparison, columns }) =>
+    isComparison && columns.length <= 5 && columns.map(({ title }) => title).join("").length <= 40
+  );
   const tablesHtml = each(tables, renderTable);
   return `<!doctype html>
 <html lang="en">

@@ -187,6 +187,14 @@ describe("a report with sites", () => {
     expect(formatText(presentation)).toMatch(/^with +variant 2\nserver +a:1: site 1, /m);
   });
 
+  test.each([["2+2,3+1", true], ["2+2,1+1+1+1 --network-delay 2ms,30ms", false]])(
+    "of %s has its table beside a chart only if it fits",
+    async (servers, isBeside) => {
+      const page = formatHtml((await measure(`--servers ${servers}`)).presentation);
+      expect(page.includes('class="charts"><section><table>')).toBe(isBeside);
+    },
+  );
+
   test("names a site that got no connection", async () => {
     expect(formatText((await measure("--servers 2+2 --connections 2")).presentation))
       .toContain("Site 2 got no connection. --connections 4 gives each server one.");
