@@ -69,6 +69,10 @@ export interface TrafficRow {
   /** Of the requests and their replies. */
   readonly bytes: number;
   readonly errors: number;
+  /** The session with the most bytes between the last two `traf`s that found new requests in this row. */
+  readonly session: string;
+  /** That session's share of the row's bytes in that time, from 0 to 1. */
+  readonly sessionShare: number;
 }
 
 /** What one process has counted for `traf`. */

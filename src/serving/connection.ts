@@ -65,6 +65,7 @@ type ConnectionHost =
     | "isReadOnly"
     | "keeperZnodes"
     | "leases"
+    | "traffic"
     | "memory"
     | "metrics"
     | "multiReadLimits"
@@ -364,6 +365,7 @@ export class Connection
     this.#phase = "connected";
     this.stats.timeoutMs = session.timeoutMs;
     this.host.leases.onSession(this, this.openedMs);
+    if (request.sessionId === noSession) this.host.traffic.counts?.onNewSession(this);
     this.#output.writeConnectResponse({
       timeoutMs: session.timeoutMs,
       sessionId: session.id,

@@ -19,17 +19,20 @@ import type { AuthId } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { readMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode, opCodeNames } from "../protocol/op_code.ts";
+import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
 import { hasSucceeded } from "./audit.ts";
 import type { ClientRequest } from "./client_request.ts";
 import type { Connection } from "./connection.ts";
 import { replyHeaderBytes } from "./connection_output.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
 import {
+  addSessionBytes,
   addToRow,
-  type CountedRow,
+  type Counts,
   makeEmptyRow,
   maskNumbers,
   mergeRows,
+  rankSessions,
   type RowTable,
 } from "./traffic_rows.ts";
 
@@ -47,6 +50,8 @@ const exactFromBytes = 32 * 1024;
 
 /** Length, xid and opcode. */
 const requestHeaderBytes = 12;
+/** A connect request and its response, with their lengths. */
+const connectBytes = 49 + 41;
 
 const withoutPath: ReadonlySet<number> = new Set(
   [OpCode.closeSession, OpCode.reconfig, OpCode.setWatches, OpCode.setWatches2, OpCode.whoAmI],
@@ -85,8 +90,16 @@ export class Traffic {
 /** A request of the sample that has no reply yet. */
 interface PendingSample {
   readonly key: string;
+  readonly session: SessionId;
   readonly weight: number;
   readonly bytes: number;
+}
+
+/** A row since it was made. See {@link TrafficRow}. */
+interface TotalRow extends Counts {
+  readonly id: number;
+  readonly session: SessionId;
+  readonly sessionShare: number;
 }
 
 class TrafficCounts {
@@ -101,7 +114,7 @@ class TrafficCounts {
   readonly #clients = new WeakMap<readonly AuthId[], string>();
   #recent: RowTable = new Map();
   /** In the order of their last change. */
-  readonly #totals: RowTable<CountedRow & { readonly id: number }> = new Map();
+  readonly #totals = new Map<string, TotalRow>();
   #lastRowId = 0;
   #secondEndsMs = 0;
   #exactLeft = 0;
@@ -131,7 +144,19 @@ class TrafficCounts {
     const bytes = requestHeaderBytes + body.end - start + replyHeaderBytes + replyBytes;
     const weight = this.#drawWeight(client, bytes);
     if (weight === 0) return;
-    this.#add(this.#makeKey(client, code, body, start), weight, bytes, error !== ErrorCode.ok);
+    this.#add(
+      this.#makeKey(client, code, body, start),
+      client.sessionId,
+      weight,
+      bytes,
+      error !== ErrorCode.ok,
+    );
+  }
+
+  /** Counts a session that has just been opened. Its client has not logged in yet. */
+  onNewSession(client: Connection): void {
+    const key = this.#makeKey(client, OpCode.createSession, new JuteReader(), 0);
+    this.#add(key, client.sessionId, 1, connectBytes, false);
   }
 
   /** A write or a long read has arrived. It is counted by {@link onDone}. @param body Stands at the body. */
@@ -141,6 +166,7 @@ class TrafficCounts {
     if (weight === 0) return;
     this.#pending.set(request, {
       key: this.#makeKey(client, request.code, body, body.position),
+      session: client.sessionId,
       weight,
       bytes,
     });
@@ -154,26 +180,40 @@ class TrafficCounts {
     const [bodyBytes, isDone] = typeof reply === "number"
       ? [reply, isOk]
       : [reply.length, hasSucceeded(request.code, error, reply.view())];
-    this.#add(sample.key, sample.weight, sample.bytes + replyHeaderBytes + (isOk ? bodyBytes : 0), !isDone);
+    this.#add(
+      sample.key,
+      sample.session,
+      sample.weight,
+      sample.bytes + replyHeaderBytes + (isOk ? bodyBytes : 0),
+      !isDone,
+    );
   }
 
   /** Counts a request that is refused for its size. @param body Null if it was not kept. */
   onTooLarge(client: Connection, code: number, body: Uint8Array | null, bytes: number): void {
-    this.#add(this.#makeKey(client, code, new JuteReader(body ?? undefined), 0), 1, bytes, true);
+    this.#add(
+      this.#makeKey(client, code, new JuteReader(body ?? undefined), 0),
+      client.sessionId,
+      1,
+      bytes,
+      true,
+    );
   }
 
   read(): TrafficStatus {
     const totals = this.#totals;
-    for (const { key, requests, bytes, errors } of mergeRows(this.#recent, rowsMax / 2).values()) {
-      const total = totals.get(key) ?? { id: ++this.#lastRowId, ...makeEmptyRow(key) };
+    for (const row of mergeRows(this.#recent, rowsMax / 2).values()) {
+      const { key, requests, bytes, errors } = row;
+      const total = totals.get(key) ?? { id: ++this.#lastRowId, requests: 0, bytes: 0, errors: 0 };
       addToRow(total, requests, bytes, errors);
+      const [[session, sessionBytes]] = rankSessions(row);
       totals.delete(key);
-      totals.set(key, total);
+      totals.set(key, { ...total, session, sessionShare: sessionBytes / bytes });
     }
     this.#recent.clear();
     for (const key of totals.keys().take(Math.max(0, totals.size - rowsMax))) totals.delete(key);
     const countedMs = Math.round(this.#turn.nowMs - this.#beganMs);
-    return { id: this.#id, countedMs, rows: Array.from(totals.values(), describeRow) };
+    return { id: this.#id, countedMs, rows: Array.from(totals, describeRow) };
   }
 
   /** @returns How many requests this one stands for; 0 if it is not in the sample. */
@@ -205,13 +245,10 @@ class TrafficCounts {
     return `${client}\n${operationOf(code)}\n${path.replaceAll("/", "\n")}`;
   }
 
-  #add(key: string, weight: number, bytes: number, isError: boolean): void {
-    addToRow(
-      this.#recent.getOrInsertComputed(key, makeEmptyRow),
-      weight,
-      weight * bytes,
-      isError ? weight : 0,
-    );
+  #add(key: string, session: SessionId, weight: number, bytes: number, isError: boolean): void {
+    const row = this.#recent.getOrInsertComputed(key, makeEmptyRow);
+    addToRow(row, weight, weight * bytes, isError ? weight : 0);
+    addSessionBytes(row, session, weight * bytes);
     if (this.#recent.size >= rowsMax) this.#recent = mergeRows(this.#recent, rowsMax / 2);
   }
 }
@@ -242,7 +279,9 @@ function replaceControlCharacters(text: string): string {
   return text.replace(/[\0-\x1f\x7f-\x9f]/g, "\ufffd");
 }
 
-function describeRow({ id, key, requests, bytes, errors }: CountedRow & { readonly id: number }): TrafficRow {
+function describeRow(
+  [key, { id, requests, bytes, errors, session, sessionShare }]: [string, TotalRow],
+): TrafficRow {
   const [address, logins = "", operation = "*", ...names] = key.split("\n");
   return {
     id,
@@ -252,5 +291,7 @@ function describeRow({ id, key, requests, bytes, errors }: CountedRow & { readon
     requests: Math.round(requests),
     bytes: Math.round(bytes),
     errors: Math.round(errors),
+    session: sessionIdToHex(session),
+    sessionShare: Math.round(1000 * sessionShare) / 1000,
   };
 }

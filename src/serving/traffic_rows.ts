@@ -1,4 +1,5 @@
 /** The rows of `traf`: how a path is shortened, and how many rows are merged into few. */
+import type { SessionId } from "../protocol/session_id.ts";
 
 /** The requests of one kind that a client has sent for a path. Numbers are estimates under high load. */
 export interface CountedRow {
@@ -7,15 +8,19 @@ export interface CountedRow {
   requests: number;
   bytes: number;
   errors: number;
+  /** The bytes of the busiest sessions. */
+  readonly sessions: Map<SessionId, number>;
 }
 
 /** Rows by their key. */
-export type RowTable<Row extends CountedRow = CountedRow> = Map<string, Row>;
+export type RowTable = Map<string, CountedRow>;
 
 /** Stands in a key for all names that were merged, and for everything below them. */
 const others = "*";
 /** A znode with more children than this in the rows shows only the children that stand out. */
 const siblingsMax = 32;
+/** A row with this many sessions forgets the quieter half of them. */
+const sessionsMax = 32;
 const measures = ["requests", "bytes", "errors"] as const;
 
 const uuidOrWord = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|[\da-z]+/gi;
@@ -28,14 +33,28 @@ export function maskNumbers(path: string): string {
   return path.replace(uuidOrWord, (word) => randomId.test(word) ? "#" : word.replace(/\d+/g, "#"));
 }
 
-export function addToRow(row: CountedRow, requests: number, bytes: number, errors: number): void {
+export type Counts = Pick<CountedRow, (typeof measures)[number]>;
+
+export function addToRow(row: Counts, requests: number, bytes: number, errors: number): void {
   row.requests += requests;
   row.bytes += bytes;
   row.errors += errors;
 }
 
+export function addSessionBytes(row: CountedRow, session: SessionId, bytes: number): void {
+  const { sessions } = row;
+  sessions.set(session, (sessions.get(session) ?? 0) + bytes);
+  if (sessions.size < sessionsMax) return;
+  for (const [quiet] of rankSessions(row).slice(sessionsMax / 2)) sessions.delete(quiet);
+}
+
+/** @returns The sessions of a row with their bytes, the busiest first. */
+export function rankSessions({ sessions }: CountedRow): [SessionId, number][] {
+  return [...sessions].sort(([, one], [, other]) => other - one);
+}
+
 export function makeEmptyRow(key: string): CountedRow {
-  return { key, requests: 0, bytes: 0, errors: 0 };
+  return { key, requests: 0, bytes: 0, errors: 0, sessions: new Map() };
 }
 
 /** A row while it is being merged, with the parts of its key. */
@@ -58,8 +77,11 @@ export function mergeRows(rows: RowTable, rowsMax: number): RowTable {
  * half is divided by load, so that a crowd of quiet clients cannot hide the path of a busy one.
  */
 function mergeBelow(rows: readonly SplitRow[], depth: number, room: number, merged: RowTable): void {
-  const add = (key: string, { row }: SplitRow) =>
-    addToRow(merged.getOrInsertComputed(key, makeEmptyRow), row.requests, row.bytes, row.errors);
+  const add = (key: string, { row }: SplitRow) => {
+    const sum = merged.getOrInsertComputed(key, makeEmptyRow);
+    addToRow(sum, row.requests, row.bytes, row.errors);
+    for (const [session, bytes] of row.sessions) addSessionBytes(sum, session, bytes);
+  };
   if (rows.length <= 1) return rows.forEach((only) => add(only.row.key, only));
   const byName = Map.groupBy(rows, ({ names }) => names[depth]);
   const rest = byName.get(others) ?? [];

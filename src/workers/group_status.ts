@@ -68,7 +68,7 @@ export function makeStatusShare(view: StatusView, word: FourLetterWord): StatusS
 export function encodeStatusShare(share: StatusShare): string {
   return JSON.stringify(
     share,
-    (_key, value) => typeof value === "bigint" ? { session: String(value) } : value,
+    (_key, value) => typeof value === "bigint" ? { bigint: String(value) } : value,
   );
 }
 
@@ -76,7 +76,7 @@ export function encodeStatusShare(share: StatusShare): string {
 export function decodeStatusShare(text: string): StatusShare {
   return JSON.parse(
     text,
-    (_key, value) => typeof value?.session === "string" ? BigInt(value.session) : value,
+    (_key, value) => typeof value?.bigint === "string" ? BigInt(value.bigint) : value,
   );
 }
 

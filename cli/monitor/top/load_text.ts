@@ -36,6 +36,10 @@ const requestColumns: readonly Column[] = [
   { title: "errors/s", right: true },
 ];
 
+const sessionTitle = "busiest session";
+/** With less room for the client and the path, the session gets a line of its own. */
+const namesWidthMin = 36;
+
 interface ScreenOptions {
   readonly width: number;
   readonly rows: number;
@@ -72,8 +76,7 @@ export function formatLoadScreen(
   const shared = rows - lines.length - 4;
   const forRequests = Math.max(Math.ceil(shared * 2 / 3), shared - load.clients.length);
   if (forRequests > 0 && load.requests.length > 0) {
-    const cells = buildRequestRows(load.requests.slice(0, forRequests), requestsWidth);
-    lines.push("", ...formatTableLines(requestColumns, cells, { width: requestsWidth, paint }));
+    lines.push("", ...formatRequests(load.requests, forRequests, requestsWidth, paint));
   }
   const room = rows - lines.length - 2;
   if (room < 1 || load.clients.length === 0) return lines.slice(0, rows);
@@ -89,20 +92,45 @@ export function formatLoadScreen(
   return [...lines, "", ...formatTableLines(clientColumns, clients, { width, paint })];
 }
 
-/** Cuts clients and paths so that the numbers fit. A path keeps its end, in which paths differ most. */
-function buildRequestRows(loads: EnsembleLoad["requests"], width: number): string[][] {
-  const rows = loads.map((load) => [
+/** @returns The titles, and at most `linesMax` further lines. */
+function formatRequests(
+  loads: EnsembleLoad["requests"],
+  linesMax: number,
+  width: number,
+  paint: Paint,
+): string[] {
+  const rows = loads.slice(0, linesMax).map((load) => [
     ...[load.client, load.operation, load.path].map(showText),
     formatRate(load.requestsPerSecond),
     formatBytes(load.bytesPerSecond),
     formatRate(load.errorsPerSecond),
+    showText(load.session ?? "-"),
   ]);
-  const widths = requestColumns.map(({ title }, column) =>
+  const format = (columns: readonly Column[], rows: string[][]) =>
+    formatTableLines(columns, cutNames(columns, rows, width), { width, paint });
+  const withSession = [...requestColumns, { title: sessionTitle }];
+  const { clientWidth, pathWidth, room } = measureNames(withSession, rows, width);
+  if (room >= Math.min(namesWidthMin, clientWidth + pathWidth)) return format(withSession, rows);
+  const shown = rows.slice(0, Math.max(1, Math.floor(linesMax / 2)));
+  const [titles, ...lines] = format(requestColumns, shown.map((row) => row.slice(0, -1)));
+  const formatSession = (at: number) =>
+    paint("dim", truncateToWidth(`  ${sessionTitle} ${shown[at].at(-1)}`, width));
+  return [titles, ...lines.flatMap((line, at) => [line, formatSession(at)]).slice(0, linesMax)];
+}
+
+/** @returns The widths that clients and paths need, and the room that the other columns leave for both. */
+function measureNames(columns: readonly Column[], rows: readonly string[][], width: number) {
+  const widths = columns.map(({ title }, column) =>
     Math.max(title.length, ...rows.map((row) => Bun.stringWidth(row[column])))
   );
   const [clientWidth, , pathWidth] = widths;
   const excess = Math.sumPrecise(widths) + 2 * (widths.length - 1) - width;
-  const room = clientWidth + pathWidth - excess;
+  return { clientWidth, pathWidth, room: clientWidth + pathWidth - excess };
+}
+
+/** Cuts clients and paths so that the numbers fit. A path keeps its end, in which paths differ most. */
+function cutNames(columns: readonly Column[], rows: readonly string[][], width: number): string[][] {
+  const { clientWidth, pathWidth, room } = measureNames(columns, rows, width);
   const forClient = Math.min(clientWidth, Math.max(Math.floor(room / 2), room - pathWidth));
   const reverse = (text: string) => [...text].reverse().join("");
   return rows.map(([client, operation, path, ...numbers]) => [

@@ -1,7 +1,6 @@
 /** Asks servers for `traf`, and computes who sends which requests. */
 import { z } from "zod";
 import { saysNotInWhitelist } from "../../../src/admin/refusal_text.ts";
-import type { TrafficStatus } from "../../../src/admin/status_view.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { sendFourLetterWord } from "../../lib/connect/four_letter_word.ts";
 import type { ServerEvidence } from "../../lib/status/server_evidence.ts";
@@ -21,11 +20,18 @@ const replySchema = z.array(z.object({
     requests: z.number(),
     bytes: z.number(),
     errors: z.number(),
+    // 0.12.0 does not send these two.
+    session: z.string().nullable().default(null),
+    sessionShare: z.number().default(0),
   })),
 }));
 
+type ProcessTraffic = z.output<typeof replySchema>[number];
+
+type Measure = "requests" | "bytes" | "errors";
+
 /** The counts of each process of a server, or why there are none. */
-export type ServerTraffic = readonly TrafficStatus[] | "refused" | "unanswered" | "tooOld";
+export type ServerTraffic = readonly ProcessTraffic[] | "refused" | "unanswered" | "tooOld";
 
 /** Asks only a server that serves and knows the word. Others log it as too large a request. Never rejects. */
 export async function askForTraffic(
@@ -78,13 +84,11 @@ export function computeRequestLoads(earlier: readonly ServerTraffic[], now: read
   }).filter(({ row, startRow }) => row.requests !== startRow?.requests);
   const groups = Map.groupBy(changes, ({ row }) => `${row.client}\n${row.operation}\n${row.path}`);
   const loads = Array.from(groups.values(), (group) => {
-    const sumRates = (name: "requests" | "bytes" | "errors") => {
-      const rates = group.map(({ row, startRow, seconds }) =>
-        (row[name] - (startRow?.[name] ?? 0)) / seconds
-      );
-      return roundToTwoDecimals(Math.sumPrecise(rates));
-    };
-    const { client, operation, path } = group[0].row;
+    const listRates = (name: Measure) =>
+      group.map(({ row, startRow, seconds }) => (row[name] - (startRow?.[name] ?? 0)) / seconds);
+    const sumRates = (name: Measure) => roundToTwoDecimals(Math.sumPrecise(listRates(name)));
+    const sessionRates = listRates("bytes").map((rate, at) => rate * group[at].row.sessionShare);
+    const { client, operation, path, session } = group[sessionRates.indexOf(Math.max(...sessionRates))].row;
     return {
       client,
       operation,
@@ -92,6 +96,8 @@ export function computeRequestLoads(earlier: readonly ServerTraffic[], now: read
       requestsPerSecond: sumRates("requests"),
       bytesPerSecond: sumRates("bytes"),
       errorsPerSecond: sumRates("errors"),
+      /** The session with the most bytes. */
+      session,
     };
   });
   const requests = Math.sumPrecise(loads.map((load) => load.requestsPerSecond));
@@ -102,7 +108,7 @@ export function computeRequestLoads(earlier: readonly ServerTraffic[], now: read
 }
 
 /** By id, so that a server that is listed under two names counts once. */
-function indexProcesses(servers: readonly ServerTraffic[]): ReadonlyMap<number, TrafficStatus> {
+function indexProcesses(servers: readonly ServerTraffic[]): ReadonlyMap<number, ProcessTraffic> {
   const processes = servers.flatMap((server) => typeof server === "string" ? [] : server);
   return new Map(processes.map((process) => [process.id, process]));
 }

@@ -4,7 +4,8 @@ import type { TrafficStatus } from "../../../src/admin/status_view.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { Perms } from "../../../src/protocol/acl.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
-import { maskNumbers, mergeRows } from "../../../src/serving/traffic_rows.ts";
+import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
+import { makeEmptyRow, maskNumbers, mergeRows } from "../../../src/serving/traffic_rows.ts";
 import { type BenchClient, HubBench } from "../../kit/serving/hub_bench.ts";
 import {
   authBody,
@@ -75,12 +76,40 @@ test("a row has the bytes of requests and replies, and grows from one traf to th
   client.request(2, OpCode.getData, readBody("/a"));
   client.request(Xid.ping, OpCode.ping);
   bench.settle();
-  const common = { client: "127.0.0.1", path: "/a", errors: 0 };
+  const common = {
+    client: "127.0.0.1",
+    path: "/a",
+    errors: 0,
+    session: expect.stringMatching(/^0x/),
+    sessionShare: 1,
+  };
   const create = { ...common, id: 2, operation: "create", requests: 1, bytes: 1053 + 26 };
   const get = { ...common, id: 1, operation: "getData", requests: 1, bytes: 19 + 1092 };
   expect(ask(bench).rows).toEqual([get, create]);
   client.request(3, OpCode.getData, readBody("/a"));
   expect(ask(bench).rows).toEqual([create, { ...get, requests: 2, bytes: 2 * get.bytes }]);
+});
+
+test("new sessions have a row", () => {
+  const { bench } = startCounting();
+  for (let count = 0; count < 12; count++) bench.session();
+  expect(listRows(bench)).toEqual(["127.0.0.1|createSession||12|0"]);
+});
+
+test("a row names the session with the most bytes since the last traf, also among many at one address", () => {
+  const bench = new HubBench(["maxClientCnxns=0"]);
+  const clients = Array.from({ length: 100 }, () => bench.session());
+  const ids = [...bench.hub.connections.all()].map(({ sessionId }) => sessionIdToHex(sessionId));
+  ask(bench);
+  for (const rogue of [70, 5]) {
+    for (let round = 0; round < 3; round++) {
+      for (const [at, client] of clients.entries()) {
+        client.request(1, OpCode.setData, setDataBody("/", "x".repeat(at === rogue ? 2000 : 10)));
+      }
+      bench.settle();
+    }
+    expect(ask(bench).rows).toMatchObject([{ operation: "setData", session: ids[rogue] }]);
+  }
 });
 
 test("failed and refused requests are errors", () => {
@@ -138,6 +167,7 @@ test("a client is its address and its users, without passwords, hashes or contro
     "127.0.0.1 ***|closeSession||1|0",
     "127.0.0.1 bob,e\ufffd[2J\ufffdve|exists|/a\ufffdb\ufffd|1|1",
     `127.0.0.1 ${"u".repeat(100)}…|exists|/${"p".repeat(199)}…|1|1`,
+    "127.0.0.1|createSession||2|0",
   ]);
 });
 
@@ -212,10 +242,8 @@ test("a crowd of quiet clients does not hide the path of a busy one", () => {
   const keys = Array.from({ length: 4000 }, (_, index) => `host${index >> 1}\n\ngetData\n\n${index % 2}`);
   const busy = ["a", "b", "c"].map((name) => `busy\n\nexists\n\nflags\n${name}`);
   const rows = [...keys, ...busy].map((key) => ({
-    key,
+    ...makeEmptyRow(key),
     requests: busy.includes(key) ? 20 : 1,
-    bytes: 0,
-    errors: 0,
   }));
   expect([...mergeRows(new Map(rows.map((row) => [row.key, row])), 2000).keys()]).toEqual(
     expect.arrayContaining(busy),
@@ -228,7 +256,7 @@ test("merging keeps the sums and the limit, for trees of any shape", () => {
     const makePart = () => ["*", ""][randomBelow(random, 40)] ?? String(randomBelow(random, width));
     const rows = new Map(Array.from({ length: 1 + randomBelow(random, 300) }, () => {
       const key = Array.from({ length: 1 + randomBelow(random, 7) }, makePart).join("\n");
-      return [key, { key, requests: 1 + randomBelow(random, 10) ** 4, bytes: 1, errors: 0 }];
+      return [key, { ...makeEmptyRow(key), requests: 1 + randomBelow(random, 10) ** 4, bytes: 1 }];
     }));
     const rowsMax = 1 + randomBelow(random, 100);
     const merged = mergeRows(rows, rowsMax);

@@ -70,6 +70,7 @@ test.skipIf(process.platform !== "linux")(
       client: expect.stringMatching(/^127\.0\.0\.1 user\d+$/),
       operation: "setData",
       path: "/missing/job-#",
+      session: expect.stringMatching(/^0x[\da-f]+$/),
       requestsPerSecond: requests[0].errorsPerSecond,
       bytesPerSecond: expect.any(Number),
       errorsPerSecond: requests[0].requestsPerSecond,

@@ -11,7 +11,17 @@ import {
 } from "../../../../cli/monitor/top/traffic.ts";
 
 const row = (id: number, path: string, requests: number, bytes = 0, errors = 0) => (
-  { id, client: "10.0.0.1", operation: "getData", path, requests, bytes, errors }
+  {
+    id,
+    client: "10.0.0.1",
+    operation: "getData",
+    path,
+    requests,
+    bytes,
+    errors,
+    session: "0x1a297a319ce0000",
+    sessionShare: 1,
+  }
 );
 const server = (
   id: number,
@@ -28,10 +38,20 @@ test("rates are summed over the servers, and ordered by their larger share", () 
     ],
   );
   expect(loads.map((load) => Object.values(load))).toEqual([
-    ["10.0.0.1", "getData", "/large", 1, 100_000, 0],
-    ["10.0.0.1", "getData", "/often", 40, 400, 0],
-    ["10.0.0.1", "getData", "/missing", 10, 100, 10],
+    ["10.0.0.1", "getData", "/large", 1, 100_000, 0, "0x1a297a319ce0000"],
+    ["10.0.0.1", "getData", "/often", 40, 400, 0, "0x1a297a319ce0000"],
+    ["10.0.0.1", "getData", "/missing", 10, 100, 10, "0x1a297a319ce0000"],
   ]);
+});
+
+test("the busiest session of a row may be at a server that has less of the row's load", () => {
+  const crowd = { ...row(1, "/a", 1, 9000), session: "0x1", sessionShare: 0.1 };
+  const rogue = { ...row(1, "/a", 1, 2000), session: "0x2", sessionShare: 1 };
+  const loads = computeRequestLoads(
+    [server(1, 0), server(2, 0)],
+    [server(1, 1000, crowd), server(2, 1000, rogue)],
+  );
+  expect(loads).toMatchObject([{ bytesPerSecond: 11_000, session: "0x2" }]);
 });
 
 test("a restart, a missed measurement and a server with two names give no false rate", () => {
@@ -89,11 +109,17 @@ test("long and hostile texts leave the numbers on the screen, and the table fits
     { atMs: 0, servers: [], traffic: [server(1, 0)] },
     { atMs: 1000, servers: [], traffic: [server(1, 10_000, ...rows)] },
   );
-  const format = (rows: number) => formatLoadScreen(load, { width: 80, rows, paint: chooseStyler(false) });
-  expect(format(24).slice(4, 7)).toEqual([
+  const format = (rows: number, width = 80) =>
+    formatLoadScreen(load, { width, rows, paint: chooseStyler(false) });
+  expect(format(24).slice(4, 8)).toEqual([
     "client                 request  path                   req/s   bytes/s  errors/s",
     "10.0.0.1 CN=xxxxxxxx…  getData  …g/long/long/long/end    900    2.0 MB        <1",
+    "  busiest session 0x1a297a319ce0000",
     "10.0.0.2 \\x07          getData  /a\\x1b[2J\\xe2\\x80\\xae     90  90 bytes        90",
+  ]);
+  expect(format(24, 100).slice(4, 6)).toEqual([
+    "client                 request  path                    req/s   bytes/s  errors/s  busiest session",
+    "10.0.0.1 CN=xxxxxxxx…  getData  …ng/long/long/long/end    900    2.0 MB        <1  0x1a297a319ce0000",
   ]);
   for (let rows = 1; rows < 30; rows++) expect(format(rows).length).toBeLessThanOrEqual(rows);
 });
