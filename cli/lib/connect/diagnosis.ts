@@ -56,7 +56,7 @@ export async function askOrExplain(
   const isText = answer.kind === "text";
   if (isText ? answer.text !== "" : answer.isDropped !== true) return answer;
   const problem = await findTlsMismatch(address, isText ? null : answer.problem);
-  return problem === null ? answer : { kind: "problem", problem, nothingListens: false };
+  return problem === null ? answer : { kind: "problem", problem, nothingListens: false, isTlsRefusal: true };
 }
 
 /** True if a server speaks TLS at this port, and answers nothing without it. */
@@ -139,8 +139,11 @@ function explainSrvrReply(answer: string): string {
   if (mode === "read-only") return "is read-only at the moment; use zoon shell -r to connect anyway";
   if (mode !== undefined) return `is up (${mode}) but did not open a session`;
   if (saysNotInWhitelist(answer, "srvr")) return "is up but did not open a session";
-  return "closes connections without an answer: it is at its connection limit (see its log), or this is not its client port";
+  return closesWithoutAnswer;
 }
+
+export const closesWithoutAnswer = "closes connections without an answer: it is at its connection limit " +
+  "(see its log), it is down behind a forwarded port, or this is not its client port";
 
 /** @param code The error with which a server's disk refuses writes, such as ENOSPC. */
 export function describeDiskError(code: string): string {

@@ -20,3 +20,21 @@ export type AddFinding = (
   advice: string,
   where?: string,
 ) => void;
+
+/**
+ * Groups findings so that each remedy is printed once.
+ *
+ * @returns A group for each remedy, in the order of their first findings. Within a group, findings that
+ *   differ only in their server become one finding that names all of these servers. A finding without a
+ *   remedy shares its group only with those.
+ */
+export function groupByRemedy<Each extends Pick<Finding, "where" | "seen"> & Partial<Finding>>(
+  findings: readonly Each[],
+): Each[][] {
+  return Map.groupBy(findings, ({ advice, seen }) => advice ?? seen).values().map((group) =>
+    Map.groupBy(group, ({ severity, seen }) => `${severity} ${seen}`).values().map((same) => ({
+      ...same[0],
+      where: [...new Set(same.map(({ where }) => where))].join(", "),
+    })).toArray()
+  ).toArray();
+}

@@ -13,6 +13,7 @@ import {
   parseSrvrAnswer,
   readSrvr,
   type ServerReport,
+  type WrongAnswer,
 } from "./server_report.ts";
 import { parseWaiting, refineWaitingAdvice, type Waiting } from "./waiting.ts";
 
@@ -23,6 +24,7 @@ export interface ServerEvidence {
   /** Why the server did not answer; undefined if it did. */
   readonly problem?: string;
   readonly silence?: Silence;
+  readonly wrongAnswer?: WrongAnswer;
   /** True if nothing listens on the server's port, or its host does not exist. */
   readonly nothingListens?: boolean;
   /** True if the server runs, but refuses this client's TLS certificate. */
@@ -31,6 +33,8 @@ export interface ServerEvidence {
   readonly isServing: boolean;
   /** Four-letter words that are not on the server's whitelist. */
   readonly refused: readonly string[];
+  /** Words that always have an answer, and to which the server closed the connection without one. */
+  readonly unanswered?: readonly string[];
   /** The reply to `srvr`. */
   readonly report?: ServerReport;
   /** The sickness that `srvr` reports, even while the server does not serve. */
@@ -86,13 +90,31 @@ export async function examineServer(
   // Ask sequentially: parallel connections would inflate the server's count of clients.
   for (const word of words) {
     const answer = await ask(address, word, timeoutMs);
-    if (answer.kind === "problem") {
-      const { refused } = readReplies(server, replies);
-      return { server, problem: answer.problem, silence: answer.silence, isServing: false, refused };
-    }
-    replies[word] = answer.text;
+    const unreachable = word === "srvr" || answer.kind === "problem"
+      ? judgeAnswer(server, answer)
+      : undefined;
+    if (unreachable !== undefined) return { ...unreachable, refused: readReplies(server, replies).refused };
+    replies[word] = readText(answer);
   }
   return readReplies(server, replies);
+}
+
+/**
+ * An empty or foreign reply is no evidence that a server runs, so it counts as no answer.
+ *
+ * @param answer To `srvr`; or a problem with any word.
+ * @returns The evidence of an unreachable server; undefined if a ZooKeeper server has answered.
+ */
+function judgeAnswer(server: string, answer: WordAnswer): ServerEvidence | undefined {
+  const finding = parseSrvrAnswer(answer);
+  if (finding.kind !== "unreachable") return undefined;
+  const { kind: _kind, ...problem } = finding;
+  const { refusesClient, silence } = answer.kind === "problem" ? answer : {};
+  return { server, ...problem, silence, refusesClient, isServing: false, refused: [] };
+}
+
+function readText(answer?: WordAnswer): string | undefined {
+  return answer?.kind === "text" ? answer.text : undefined;
 }
 
 /** Asks a server for `srvr` and `mntr`. Only `srvr` decides whether it counts as reachable. Never rejects. */
@@ -104,31 +126,31 @@ export async function readStatus(
 ): Promise<ServerEvidence> {
   const server = formatServer(address);
   const srvr = await ask(address, "srvr", timeoutMs);
-  const finding = parseSrvrAnswer(srvr);
-  if (finding.kind === "unreachable") {
-    const { problem, nothingListens } = finding;
-    const { refusesClient, silence } = srvr.kind === "problem" ? srvr : {};
-    return { server, problem, silence, nothingListens, refusesClient, isServing: false, refused: [] };
-  }
-  const mntr = finding.kind === "forbidden" ? undefined : await ask(address, "mntr", timeoutMs);
-  const readText = (answer?: WordAnswer) => answer?.kind === "text" ? answer.text : undefined;
+  const unreachable = judgeAnswer(server, srvr);
+  if (unreachable !== undefined) return unreachable;
+  const mntr = parseSrvrAnswer(srvr).kind === "forbidden" ? undefined : await ask(address, "mntr", timeoutMs);
   return readReplies(server, { srvr: readText(srvr), mntr: readText(mntr) });
 }
 
 export function readReplies(server: string, replies: Replies): ServerEvidence {
   const refused: string[] = [];
+  const unanswered: string[] = [];
+  // ClickHouse Keeper refuses a word by closing the connection.
+  const isKeeper = replies.srvr?.startsWith("ClickHouse Keeper") === true;
   const texts: Replies = {};
   let isServing = true;
   for (const [word, text] of Object.entries(replies) as [EvidenceWord, string | undefined][]) {
     if (text === undefined) continue;
     if (saysNotInWhitelist(text, word)) refused.push(word);
+    // `hash` is empty without digests, and unknown before 3.6. `dirs` is unknown in 3.4.
+    else if (text === "" && word !== "hash" && word !== "dirs") (isKeeper ? refused : unanswered).push(word);
     else if (saysNotServing(text)) {
       isServing = false;
       // A Zoon server gives more detail below the "not serving" line.
       if (word === "srvr" || (word === "mntr" && text.includes("\nzk_"))) texts[word] = text;
     } else texts[word] = text;
   }
-  return { server, isServing, refused, ...parseReplies(texts) };
+  return { server, isServing, refused, ...unanswered.length > 0 && { unanswered }, ...parseReplies(texts) };
 }
 
 /** @returns Why a server serves no clients, with advice that fits the other servers' replies. */

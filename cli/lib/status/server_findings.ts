@@ -17,7 +17,7 @@ import {
   parseLimits,
   parseTreeSize,
 } from "./server_report.ts";
-import { frozenRemedy, readMonitorReport } from "./server_status.ts";
+import { closedRemedy, findNoAnswerRemedy, readMonitorReport } from "./server_status.ts";
 
 type Fault = Omit<Finding, "where">;
 
@@ -42,20 +42,26 @@ const largeReplyBytes = 0.8 * defaultBytesMax;
 
 const table: Readonly<Record<string, Row>> = {
   noAnswer: {
-    find: ({ problem, silence, localRemedy }) => {
+    find: (server) => {
+      const { problem, silence, wrongAnswer } = server;
       if (problem === undefined) return undefined;
-      if (silence === "answer") {
-        return { severity: "error", seen: problem, advice: localRemedy ?? frozenRemedy };
-      }
+      const seen = (silence ?? wrongAnswer) === undefined ? `${doesNotAnswer}: ${problem}` : problem;
       if (silence === "short timeout") {
-        return { severity: "error", seen: problem, advice: "ask again with a longer --timeout" };
+        return { severity: "error", seen, advice: "ask again with a longer --timeout" };
       }
-      return {
-        severity: "error",
-        seen: silence === "connect" ? problem : `${doesNotAnswer}: ${problem}`,
-        advice: localRemedy ?? "start it, or check the address and the firewall",
-      };
+      const usual = wrongAnswer === "tls"
+        ? "ask again with the TLS flags that this port needs, such as --ca and --cert; see also its log"
+        : "start it, or check the address and the firewall";
+      return { severity: "error", seen, advice: findNoAnswerRemedy(server) ?? usual };
     },
+  },
+  unansweredWords: {
+    find: ({ unanswered }) =>
+      unanswered && {
+        severity: "warning",
+        seen: `gave an empty answer to ${unanswered.join(", ")}, so some checks were skipped`,
+        advice: closedRemedy,
+      },
   },
   failedLookups: { isUrgent: true, find: ({ failedLookups }) => describeFailedLookups(failedLookups) },
   failedHandshakes: {

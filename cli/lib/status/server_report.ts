@@ -4,6 +4,7 @@ import { unmarkMntrValue } from "../../../src/admin/mntr_text.ts";
 import { saysNotInWhitelist, saysNotServing } from "../../../src/admin/refusal_text.ts";
 import type { ServerMode, TreeSizeStatus } from "../../../src/admin/status_view.ts";
 import type { HighCounter } from "../../../src/protocol/sequence_counter.ts";
+import { closesWithoutAnswer } from "../connect/diagnosis.ts";
 import type { WordAnswer } from "../connect/four_letter_word.ts";
 import { parseWaiting } from "./waiting.ts";
 
@@ -35,7 +36,18 @@ export type ServerFinding =
   | { readonly kind: "looking" }
   /** The server is running, but its whitelist does not allow this word. */
   | { readonly kind: "forbidden" }
-  | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };
+  | {
+    readonly kind: "unreachable";
+    readonly problem: string;
+    readonly nothingListens: boolean;
+    readonly wrongAnswer?: WrongAnswer;
+  };
+
+/**
+ * What happens at a port that accepts connections, in place of an answer: the connection is closed, the reply
+ * is not ZooKeeper's, or the TLS settings of the two sides do not fit.
+ */
+export type WrongAnswer = "closed" | "foreign" | "tls";
 
 /** @param zxid A zxid in hexadecimal, as `srvr` prints it. */
 export function parseEpoch(zxid: string): number {
@@ -45,7 +57,9 @@ export function parseEpoch(zxid: string): number {
 /** @returns The server's state according to its reply to `srvr`. */
 export function parseSrvrAnswer(answer: WordAnswer): ServerFinding {
   if (answer.kind === "text") return readSrvr(answer.text);
-  return { kind: "unreachable", problem: answer.problem, nothingListens: answer.nothingListens };
+  const { problem, nothingListens, isTlsRefusal, refusesClient, isDropped } = answer;
+  const wrongAnswer = isTlsRefusal || refusesClient ? "tls" : isDropped ? "closed" : undefined;
+  return { kind: "unreachable", problem, nothingListens, wrongAnswer };
 }
 
 /**
@@ -60,10 +74,13 @@ export function readSrvr(text: string): ServerFinding {
   const mode = parseServerMode(fields.get("Mode"));
   const [, zxid] = /^(0x[0-9a-f]{1,16})$/.exec(fields.get("Zxid") ?? "") ?? [];
   if (mode === undefined || zxid === undefined) {
-    const problem = text === ""
-      ? "closes connections without an answer: it is at its connection limit (see its log), or this is not its client port"
-      : "answers, but not as a ZooKeeper server does";
-    return { kind: "unreachable", problem, nothingListens: false };
+    const problem = text === "" ? closesWithoutAnswer : "answers, but not as a ZooKeeper server does";
+    return {
+      kind: "unreachable",
+      problem,
+      nothingListens: false,
+      wrongAnswer: text === "" ? "closed" : "foreign",
+    };
   }
   const count = (name: string) => Number(/^[0-9]{1,15}/.exec(fields.get(name) ?? "")?.[0] ?? 0);
   const [min = 0, avg = 0, max = 0] = (fields.get("Latency min/avg/max") ?? "").split("/").map(

@@ -3,7 +3,6 @@ import { describeSickness, getSicknessRemedy } from "../../../src/admin/sickness
 import type { ServerMode, SicknessStatus } from "../../../src/admin/status_view.ts";
 import { explainWaiting, type ServerEvidence } from "./server_evidence.ts";
 import { type MonitorReport, parseServerMode, readMntr } from "./server_report.ts";
-import { formatWaitReason } from "./waiting.ts";
 
 /** @returns `unknown` if the server is not allowed to tell its mode. */
 export function stateOf(
@@ -24,13 +23,45 @@ export function explainSickness(sickness: SicknessStatus): string {
   return `${describeSickness(sickness)}. Next: ${getSicknessRemedy(sickness)}`;
 }
 
-export const frozenRemedy =
+const frozenRemedy =
   "check the port, then look on its machine for a stopped process (state T or D in ps), a paused container, " +
   "an exhausted CPU quota or swapping";
+
+export const closedRemedy =
+  "if its log says that it refuses this address, stop the program that leaks connections, or raise " +
+  "maxClientCnxns. Otherwise check that the server runs, and that this is its client port";
+
+/** @returns What to do about a server that gives no answer; undefined if its problem already says that. */
+export function findNoAnswerRemedy(
+  { localRemedy, silence, wrongAnswer }: ServerEvidence,
+): string | undefined {
+  if (wrongAnswer === "closed") return closedRemedy;
+  if (wrongAnswer === "foreign") return "check the address: name the client port of a ZooKeeper server";
+  return localRemedy ?? (silence === "answer" ? frozenRemedy : undefined);
+}
 
 /** @returns Leaders and standalone servers. More than one means that there are several ensembles. */
 export function findLeaders(servers: readonly ServerEvidence[]): readonly ServerEvidence[] {
   return servers.filter(({ report }) => report?.mode === "leader" || report?.mode === "standalone");
+}
+
+/** What is wrong with a server, and the next step if that is not part of the text. */
+export interface ServerProblem {
+  readonly seen: string;
+  readonly advice?: string;
+}
+
+/** @returns {@link explainServerProblem} as one text. */
+export function findServerProblem(
+  server: ServerEvidence,
+  all: readonly ServerEvidence[] = [],
+): string | null {
+  const problem = explainServerProblem(server, all);
+  return problem && formatProblem(problem);
+}
+
+export function formatProblem({ seen, advice }: ServerProblem): string {
+  return advice === undefined ? seen : `${seen}. Next: ${advice}`;
 }
 
 /**
@@ -38,31 +69,31 @@ export function findLeaders(servers: readonly ServerEvidence[]): readonly Server
  * @param leader Another server, which leads.
  * @returns Why a server serves nobody, or only reads, and the remedy; null if it serves.
  */
-export function findServerProblem(
+export function explainServerProblem(
   server: ServerEvidence,
-  all: readonly ServerEvidence[] = [],
+  all: readonly ServerEvidence[],
   leader?: ServerEvidence,
-): string | null {
+): ServerProblem | null {
   const { problem, report, refused } = server;
-  if (problem !== undefined) {
-    const remedy = server.localRemedy ?? (server.silence === "answer" ? frozenRemedy : undefined);
-    return remedy === undefined ? problem : `${problem}. Next: ${remedy}`;
-  }
+  if (problem !== undefined) return { seen: problem, advice: findNoAnswerRemedy(server) };
   if (refused.includes("srvr")) {
-    return "runs, but is not allowed to report its state: add srvr to its 4lw.commands.whitelist";
+    return { seen: "runs, but is not allowed to report its state: add srvr to its 4lw.commands.whitelist" };
   }
   const waiting = explainWaiting(server, all);
   if (report !== undefined) {
-    return waiting && readMonitorReport(server) ? `serves only reads: ${formatWaitReason(waiting)}` : null;
+    if (!waiting || !readMonitorReport(server)) return null;
+    return { seen: `serves only reads: ${waiting.seen}`, advice: waiting.next };
   }
-  if (waiting !== undefined) return `runs, but serves no clients: ${formatWaitReason(waiting)}`;
+  if (waiting !== undefined) {
+    return { seen: `runs, but serves no clients: ${waiting.seen}`, advice: waiting.next };
+  }
   const cause = leader === undefined
     ? "it has no quorum, or is still starting"
     : `it is not following ${leader.server} yet`;
   const hint = refused.includes("mntr")
     ? ". Zoon's servers also report the reason here, if mntr is in their 4lw.commands.whitelist"
     : "";
-  return `runs, but serves no clients: ${cause}. If that lasts, its log says why${hint}`;
+  return { seen: `runs, but serves no clients: ${cause}. If that lasts, its log says why${hint}` };
 }
 
 /** True for a follower or observer that serves clients, which it does only while it has a leader. */

@@ -3,15 +3,18 @@ import { formatCount, formatDuration, nounFor } from "../kit/text/quantities.ts"
 import { wrapText } from "../kit/text/wrap_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
+import { type Finding, groupByRemedy } from "./finding.ts";
 import type { ServerEvidence } from "./server_evidence.ts";
 import { findUrgentFaults } from "./server_findings.ts";
 import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, formatTableLines } from "../kit/text/table.ts";
 import {
+  explainServerProblem,
   findLeaders,
-  findServerProblem,
+  formatProblem,
   isServingLearner,
   readMonitorReport,
+  type ServerProblem,
   stateOf,
 } from "./server_status.ts";
 import { parseWaiting } from "./waiting.ts";
@@ -50,17 +53,19 @@ export function formatStatus(
   const lines = formatTableLines(columns, servers.map(formatRow), { width, paint });
   const [leader] = findLeaders(servers);
   const problems = servers.flatMap((each) => {
-    const problem = findServerProblem(each, servers, leader);
-    return problem === null ? [] : wrapText(`${each.server}: ${showText(problem)}`, width);
+    const problem = explainServerProblem(each, servers, leader);
+    return problem === null ? [] : [{ ...problem, where: each.server }];
   });
-  if (problems.length > 0) lines.push("", ...problems);
+  if (problems.length > 0) lines.push("");
   const say = (text: string, style: Style | null) =>
     lines.push(...wrapText(text, width).map((line) => style === null ? line : paint(style, line)));
+  for (const group of groupByRemedy(problems)) for (const text of formatGroup(group)) say(text, null);
   lines.push("");
   const { text, style } = describeLeadership(servers, voters);
   say(text, style);
-  for (const { severity, where, seen, advice } of findUrgentFaults(servers)) {
-    say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
+  for (const group of groupByRemedy(findUrgentFaults(servers))) {
+    const style = group.some(({ severity }) => severity === "error") ? "red" : "yellow";
+    for (const text of formatGroup(group)) say(`${text}.`, style);
   }
   const silent = servers.filter((each) => each.report !== undefined && readMonitorReport(each) === null);
   if (silent.length > 0) {
@@ -71,6 +76,15 @@ export function formatStatus(
     );
   }
   return lines.map((line) => `${line}\n`).join("");
+}
+
+/** @returns A paragraph for each problem. A remedy that several of them share gets a paragraph of its own. */
+function formatGroup(group: readonly (ServerProblem & Pick<Finding, "where">)[]): string[] {
+  const [first] = group;
+  if (group.length === 1) return [showText(`${first.where}: ${formatProblem(first)}`)];
+  const servers = new Set(group.flatMap(({ where }) => where.split(", ")));
+  const remedy = `Next, for ${[...servers].join(", ")}: ${first.advice}`;
+  return [...group.map(({ where, seen }) => `${where}: ${seen}`), remedy].map(showText);
 }
 
 function formatRow(status: ServerEvidence): Cell[] {

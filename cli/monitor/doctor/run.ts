@@ -6,7 +6,7 @@ import type { InstalledAddresses } from "../../lib/connect/which_server/installe
 import { expandServerNames, readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { checkFiles } from "../../lib/checks/file_checks.ts";
-import type { Finding } from "../../lib/status/finding.ts";
+import { type Finding, groupByRemedy } from "../../lib/status/finding.ts";
 import { checkLog } from "../../lib/checks/log_checks.ts";
 import { findStandaloneServers } from "../../lib/checks/member_checks.ts";
 import { checkOpenPorts } from "../../lib/checks/open_port_checks.ts";
@@ -85,8 +85,9 @@ function findUnaskedMembers({ all, memberCount }: InstalledAddresses): Finding[]
 }
 
 function formatFindings(findings: readonly Finding[], isWell: boolean, paint: Paint): string {
-  const lines = findings.map(({ severity, where, seen, advice }) =>
-    `${paint(styles[severity], severity)}  ${where}: ${seen}\n       → ${advice}\n`
-  );
+  const lines = groupByRemedy(findings).flatMap((group) => [
+    ...group.map(({ severity, where, seen }) => `${paint(styles[severity], severity)}  ${where}: ${seen}\n`),
+    `       → ${group[0].advice}\n`,
+  ]);
   return `${isWell ? "Nothing found.\n" : ""}${lines.join("")}`;
 }

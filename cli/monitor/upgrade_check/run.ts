@@ -13,7 +13,7 @@ import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { historyName } from "../../../src/storage/file_names.ts";
 import { findMisplacedData } from "../../lib/checks/data_checks.ts";
 import { checkConfig } from "../../lib/checks/file_checks.ts";
-import type { Finding } from "../../lib/status/finding.ts";
+import { type Finding, groupByRemedy } from "../../lib/status/finding.ts";
 import { watchMismatchCounts } from "../../lib/status/mismatch_count.ts";
 import { examineServer } from "../../lib/status/server_evidence.ts";
 import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
@@ -195,8 +195,11 @@ function isObserverMaster({ settings, ensemble, serverId }: ServerConfig): boole
   return isVoter && Number(settings.observerMasterPort ?? settings["zookeeper.observerMasterPort"]) > 0;
 }
 
-function formatFinding({ where, seen, advice }: Finding): string {
-  return `  ${where}: ${seen}\n    → ${advice}`;
+function formatFindings(findings: readonly Finding[]): string[] {
+  return groupByRemedy(findings).flatMap((group) => [
+    ...group.map(({ where, seen }) => `  ${where}: ${seen}`),
+    `    → ${group[0].advice}`,
+  ]);
 }
 
 function formatUpgradePlan(plan: UpgradePlan): string {
@@ -205,7 +208,7 @@ function formatUpgradePlan(plan: UpgradePlan): string {
   if (data !== undefined) lines.push(data);
   if (first !== undefined) lines.push(data === undefined ? `First ${first}.` : `${first}.`);
   if (obstacles.length > 0) {
-    lines.push("Not now:", ...obstacles.map(formatFinding));
+    lines.push("Not now:", ...formatFindings(obstacles));
   } else if (order.length > 0) {
     lines.push(
       order.length === 1
@@ -218,7 +221,7 @@ function formatUpgradePlan(plan: UpgradePlan): string {
   } else {
     lines.push(data === undefined ? "All servers run this version." : "Nothing prevents the upgrade.");
   }
-  if (warnings !== undefined) lines.push("Warning:", ...warnings.map(formatFinding));
+  if (warnings !== undefined) lines.push("Warning:", ...formatFindings(warnings));
   if ((unchecked ?? uncheckedFlags) !== undefined) lines.push("Not checked:");
   if (unchecked !== undefined) {
     lines.push(

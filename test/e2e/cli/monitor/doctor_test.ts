@@ -55,9 +55,37 @@ test("servers that each serve a tree of their own get a note in place of Nothing
     "-s",
     `${one.address},${other.address}`,
   ]);
-  for (const { address } of [one, other]) expect(out).toContain(`note  ${address}: runs standalone`);
+  expect(out).toContain(`note  ${one.address}, ${other.address}: runs standalone`);
   expect(out).not.toContain("Nothing found");
   expect(code).toBe(0);
+});
+
+test("a server that refuses this address for its connections is an error, with a remedy that fits", async () => {
+  await using server = await startServer({ cfg: { maxClientCnxns: "1" } });
+  await using _leaked = await connect(server.address);
+  const { code, findings } = await doctor("--timeout", "60s", "-s", server.address);
+  expect([code, findings]).toMatchObject([2, [{
+    seen: expect.stringContaining("(see its log)"),
+    advice: expect.stringContaining("stop the program that leaks connections"),
+  }]]);
+});
+
+test.each([
+  ["", "closes connections without an answer", "check that the server runs"],
+  ["HTTP/1.1 400 Bad Request\r\n\r\n", "answers, but not as a ZooKeeper server does", "name the client port"],
+])("the reply %j is no all-clear, and each command prints its remedy once", async (reply, seen, remedy) => {
+  const listen = () =>
+    Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data: (socket) => void socket.end(reply) } });
+  using one = listen(), other = listen();
+  const servers = `127.0.0.1:${one.port},127.0.0.1:${other.port}`;
+  for (const [command, exitCode] of [["doctor -s", 2], ["status -s", 1], ["upgrade-check", 1]] as const) {
+    const { code, out } = await runZoon([...command.split(" "), servers, "--timeout", "60s"]);
+    const text = out.replace(/\s+/g, " ");
+    expect([command, code, text.split(remedy).length - 1]).toEqual([command, exitCode, 1]);
+    expect(text).toContain(`${servers.replace(",", ", ")}: ${seen}`);
+  }
+  const top = await runZoon(["top", "-s", servers, "--timeout", "60s", "--interval", "100ms"]);
+  expect([top.code, top.out]).toEqual([1, expect.stringContaining(seen)]);
 });
 
 test("a dataDir in /tmp is a finding, also where /tmp is a link", async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { findStandaloneServers } from "../../../../../cli/lib/checks/member_checks.ts";
 import { checkServers } from "../../../../../cli/lib/checks/server_checks.ts";
-import type { ServerEvidence } from "../../../../../cli/lib/status/server_evidence.ts";
+import { readReplies, type ServerEvidence } from "../../../../../cli/lib/status/server_evidence.ts";
 import type { ServerReport } from "../../../../../cli/lib/status/server_report.ts";
 
 const members = ["server.1=a:1:2;3", "server.2=b:1:2;3", "server.3=c:1:2;3"];
@@ -452,4 +452,18 @@ describe("a server's own wildcard", () => {
     const [{ advice }] = checkServers([listing(1, "server.1=0.0.0.0:1:2;3"), well(2), lost]);
     expect(advice).toEndWith(members.join(" "));
   });
+});
+
+test("an empty answer to a later word is a warning; from ClickHouse Keeper it is a refusal", () => {
+  const check = (version: string) => {
+    const srvr = `${version}\nZxid: 0x1\nMode: standalone\n`;
+    const server = readReplies("zk1:2181", { srvr, conf: "", mntr: "", hash: "" });
+    return checkServers([server]).map(({ severity, seen }) => `${severity} ${seen}`);
+  };
+  expect(check("Zookeeper version: 3.9.7")).toEqual([
+    "warning gave an empty answer to conf, mntr, so some checks were skipped",
+  ]);
+  expect(check("ClickHouse Keeper version: v25.12")).toEqual([
+    "note is not allowed to answer conf, mntr, so some checks were skipped",
+  ]);
 });

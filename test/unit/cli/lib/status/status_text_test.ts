@@ -157,7 +157,8 @@ describe("formatStatus()", () => {
       serving("a:1", "leader", { disk_error_code: "ENOSPC" }),
       serving("b:1", "follower", { disk_error_code: "EIO" }),
     ]);
-    expect(shown).toContain("a:1: its disk is full (ENOSPC): writes fail, reads still work. Next: make room");
+    expect(shown).toContain("a:1: its disk is full (ENOSPC): writes fail, reads still work.\n");
+    expect(shown).toContain("\nNext, for a:1, b:1: make room");
     expect(shown).toContain("b:1: its disk refuses writes (EIO): ");
   });
 
