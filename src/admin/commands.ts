@@ -14,6 +14,8 @@ import { listWatchesByPath, watches, watchesByPath, watchSummary, wchc, wchs } f
  * its functions in words/ and a row here.
  */
 export const adminCommands = [
+  // `close_session`, `restore`, `shed_connections` and `snapshot` are run by AdminService itself.
+  { name: "close_session", changes: true, fields: () => ({}) },
   { word: "conf", text: conf, name: "configuration", aliases: ["config"], fields: configuration },
   {
     word: "crst",
@@ -70,7 +72,6 @@ export const adminCommands = [
     aliases: ["obsr"],
     fields: ({ view }) => ({ synced_observers: view.ensemble?.leader?.syncedObservers ?? 0, observers: [] }),
   },
-  // `restore`, `shed_connections` and `snapshot` are run by AdminService itself.
   { name: "restore", aliases: ["rest"], changes: true, fields: () => ({}) },
   { word: "ruok", text: () => "imok", answersUnserved: "word", name: "ruok", fields: () => ({}) },
   { word: "srvr", text: srvr, name: "server_stats", fields: ({ view }) => serverStats(view) },

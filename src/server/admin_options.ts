@@ -1,6 +1,8 @@
 import type { PeerCertificate } from "../base/network.ts";
 import type { AdminServiceOptions } from "../admin/http/admin_service.ts";
 import type { RestoreCommandHost } from "../admin/http/restore_command.ts";
+import { authenticateCaller } from "../admin/http/snapshot_command.ts";
+import { sessionIdToHex } from "../protocol/session_id.ts";
 import { X509Auth } from "../auth/x509_auth.ts";
 import type { ServerCore } from "./server_core.ts";
 import { shedClients } from "./shed_clients.ts";
@@ -14,14 +16,13 @@ export function makeAdminOptions(
   restore?: RestoreCommandHost["restore"],
 ): AdminServiceOptions {
   const { hub, config: { http, auth }, world, database: { snapshots }, metrics, access } = core;
+  // HTTP clients may present certificates even if the client port does not use x509 authentication.
+  const findProvider = (scheme: string) =>
+    access.provider(scheme) ?? (scheme === "x509" ? new X509Auth(auth.superSubject) : undefined);
   const common = {
     nowMs: () => world.clock.monotonicMs(),
-    authenticate: (scheme: string, credential: string, certificate?: PeerCertificate) => {
-      // HTTP clients may present certificates even if the client port does not use x509 authentication.
-      const provider = access.provider(scheme) ??
-        (scheme === "x509" ? new X509Auth(auth.superSubject) : undefined);
-      return provider?.authenticate(new TextEncoder().encode(credential), "", certificate) ?? null;
-    },
+    authenticate: (scheme: string, credential: string, certificate?: PeerCertificate) =>
+      findProvider(scheme)?.authenticate(new TextEncoder().encode(credential), "", certificate) ?? null,
   };
   return {
     status: (word, done) => {
@@ -50,6 +51,21 @@ export function makeAdminOptions(
       errors: metrics.restoreErrors,
       rateLimited: metrics.restoresRateLimited,
       restore,
+    },
+    sessions: {
+      authenticate: common.authenticate,
+      status: () => hub.words.status(),
+      expire: (id, caller, done) => {
+        const logins = authenticateCaller(common, caller)!.filter(({ scheme }) => scheme !== "super");
+        const user = logins.map(({ scheme, id }) => findProvider(scheme!)!.userOf(id!)).join(",");
+        const ip = caller.address;
+        hub.turn.begin();
+        hub.clients.expireNow(id, { operator: user, operatorAddress: ip }, (end) => {
+          const fields = { session: sessionIdToHex(id), user, ...ip && { ip }, operation: "closeSession" };
+          if (core.config.audit) world.logger.audit?.(end === "committed", fields);
+          done(end);
+        });
+      },
     },
     shedding: {
       authenticate: common.authenticate,

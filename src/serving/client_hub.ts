@@ -200,7 +200,8 @@ export class ClientHub implements DatabaseEffects {
       this.held.hold(this.connections.all(), held);
       this.#options.onRole?.(null);
     }
-    this.#role = this.clients.role = null;
+    this.#role = null;
+    this.clients.onRoleEnded();
     this.workers?.onIdle("heardMs" in held ? held.heardMs : null);
     for (const connection of [...this.connections.all()]) {
       if (!connection.isSessionless && !connection.isHeld) connection.close();
@@ -272,7 +273,8 @@ export class ClientHub implements DatabaseEffects {
       connection.flush();
     }
     this.#pendingConnectRequests.end();
-    this.#role = this.clients.role = null;
+    this.#role = null;
+    this.clients.onRoleEnded();
   }
 
   /** Opens or continues a session: calls `onSessionReady` or `onSessionInvalid`, or closes the connection. */

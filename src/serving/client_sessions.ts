@@ -1,3 +1,5 @@
+import type { SessionEnd } from "../admin/http/close_session_command.ts";
+import type { LogFields } from "../base/log.ts";
 import { JuteError, type JuteReader } from "../jute/reader.ts";
 import type { WriteOp } from "../pipeline/op.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
@@ -41,6 +43,8 @@ export class ClientSessions {
   readonly #options: ClientHubOptions;
   readonly #turn: EventLoopTurn;
   readonly #expireMore: Alarm;
+  /** The callers of {@link expireNow} that wait for a closeSession txn. */
+  readonly #awaitedEnds = new Map<Session, ((end: SessionEnd) => void)[]>();
 
   constructor(options: ClientHubOptions, turn: EventLoopTurn) {
     this.#options = options;
@@ -245,6 +249,36 @@ export class ClientSessions {
     if (areMore) this.#expireMore.set();
   }
 
+  /**
+   * Expires a session at an operator's request. The session's lease may still be valid, so its client can
+   * learn of the end only after another client has its locks.
+   *
+   * @param operator Who asks, for the log.
+   */
+  expireNow(id: SessionId, operator: LogFields, done: (end: SessionEnd) => void): void {
+    if (this.local.get(id) !== undefined) return done("local session");
+    if (this.role?.closeSession === undefined) return done("not the leader");
+    const session = this.global.get(id);
+    if (session === undefined) return done("unknown session");
+    this.#awaitedEnds.getOrInsert(session, []).push(done);
+    if (session.closing) return;
+    session.closing = true;
+    this.#logExpired(session, operator);
+    this.#close(session);
+  }
+
+  #reportEnd(session: Session, end: SessionEnd): void {
+    if (this.#awaitedEnds.size === 0) return;
+    for (const done of this.#awaitedEnds.get(session) ?? []) done(end);
+    this.#awaitedEnds.delete(session);
+  }
+
+  /** Called when the role has ended. The txns that are applied from then on may never be committed. */
+  onRoleEnded(): void {
+    this.role = null;
+    for (const session of this.#awaitedEnds.keys()) this.#reportEnd(session, "interrupted");
+  }
+
   expireLocalSessions(): void {
     const areMore = this.local.expire(this.#turn.nowMs, (session) => {
       this.local.remove(session.id);
@@ -254,16 +288,19 @@ export class ClientSessions {
     if (areMore) this.#expireMore.set();
   }
 
-  #logExpired({ id, timeoutMs, owner }: Session): void {
+  #logExpired({ id, timeoutMs, owner }: Session, operator?: LogFields): void {
     this.#options.metrics.sessionsExpired.add(1);
     const connection = owner instanceof Connection ? owner : null;
-    const cause = connection !== null && connection.memory.unsent > 0
+    const cause = operator !== undefined
+      ? "an operator has ended it with close_session"
+      : connection !== null && connection.memory.unsent > 0
       ? "its client has not read its replies in time"
       : "nothing was heard from its client in time";
     this.#options.logger.info(`Session expired: ${cause}`, {
       session: sessionIdToHex(id),
       timeoutMs,
       ...connection !== null && { address: connection.remoteAddress },
+      ...operator,
     });
   }
 
@@ -301,6 +338,7 @@ export class ClientSessions {
   /** The closeSession txn is applied. */
   onSessionClosed(session: Session): void {
     this.global.remove(session.id);
+    this.#reportEnd(session, "committed");
     const connection = session.owner;
     if (!(connection instanceof Connection)) return;
     // If requests are pending, the client did not close the session itself. Those requests get no replies.
@@ -311,6 +349,7 @@ export class ClientSessions {
   /** The disk refused the closeSession txn: the session expires again at the next tick. */
   onSessionCloseRefused(session: Session): void {
     this.global.retryClosing(session, this.#turn.nowMs);
+    this.#reportEnd(session, "refused");
   }
 
   /** Restarts the timeouts of all sessions, after a time in which the process could not read its clients. */

@@ -6,6 +6,13 @@ const watches = "src/watch/watch_manager.ts";
 /** Sessions, their ephemerals and their watches. */
 export const sessions: readonly Mutation[] = [
   {
+    bug: "close_session reports an end that a former leader has only logged",
+    file: "src/serving/client_sessions.ts",
+    from: '    for (const session of this.#awaitedEnds.keys()) this.#reportEnd(session, "interrupted");\n',
+    to: "",
+    noticedBy: ["close-session-at-a-cut-off-leader"],
+  },
+  {
     bug: "a late answer to a session's first reconnect resumes the expired session on its second one",
     file: "src/replication/learner/learner_sessions.ts",
     from: "isValid ? waiting?.shift() : waiting?.pop()",

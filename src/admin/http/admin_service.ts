@@ -6,6 +6,7 @@ import { notServing } from "../refusal_text.ts";
 import { describeSickness, hasFallenBehind, makeSicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { makeDigestFields } from "../words/mntr.ts";
+import { closeSession, type CloseSessionHost } from "./close_session_command.ts";
 import { printJson } from "./jackson.ts";
 import { formatPrometheus } from "./prometheus.ts";
 import { RestoreCommand, type RestoreCommandHost } from "./restore_command.ts";
@@ -13,6 +14,7 @@ import { type ShedCommandHost, shedConnections } from "./shed_command.ts";
 import {
   type ByteStream,
   type Caller,
+  type CommandOutcome,
   type FileOutcome,
   SnapshotCommand,
   type SnapshotCommandHost,
@@ -29,6 +31,8 @@ export interface AdminRequest {
   readonly body: AsyncIterable<Uint8Array> | null;
   /** The client's certificate; absent without one. */
   readonly certificate?: PeerCertificate;
+  /** The client's IP address. Unknown for a client of an HTTPS port that has no certificate. */
+  readonly address?: string;
 }
 
 export interface AdminReply {
@@ -49,6 +53,7 @@ export interface AdminServiceOptions {
   readonly snapshots: SnapshotCommandHost;
   readonly restore: RestoreCommandHost;
   readonly shedding: ShedCommandHost;
+  readonly sessions: CloseSessionHost;
   /** Path of the commands (`admin.commandURL`; default: `/commands`). */
   readonly commandPath: string;
 }
@@ -117,8 +122,13 @@ export class AdminService {
     // anything.
     if (command.changes && isCrossSiteRequest(request)) return done(makeTextReply(403, foreignPage));
     if (command.name === "snapshot") return this.#sendSnapshot(name, request, done);
-    if (command.name === "restore") return void this.#answerRestore(name, request).then(done);
-    const { settings, status } = this.#server.admin;
+    const { settings, status, restore, sessions, shedding } = this.#server.admin;
+    const answerPost = (shownName: string, run: PostCommand) =>
+      void answerPostCommand(shownName, request, run).then(done);
+    if (command.name === "restore") return answerPost(name, (...call) => this.#restore.run(restore, ...call));
+    if (command.name === "close_session") {
+      return answerPost(name, (...call) => closeSession(sessions, ...call));
+    }
     status(command.word, (view) => {
       if (!view.serving && command.answersUnserved !== "http" && command.answersUnserved !== "both") {
         const faults = {
@@ -127,7 +137,9 @@ export class AdminService {
         };
         return done(makeCommandReply(faults, name, notServing));
       }
-      if (command.name === "shed_connections") return void this.#answerShedConnections(request).then(done);
+      if (command.name === "shed_connections") {
+        return answerPost(command.name, (...call) => shedConnections(shedding, ...call));
+      }
       // This port has no logins. An operator who has enabled the word shows all paths anyway.
       const mayName = (path: string) => settings.enabled.has(command.word ?? "") || view.isPublic(path);
       const fields = command.fields({ view, settings, mayName, parameter: request.parameter });
@@ -147,20 +159,6 @@ export class AdminService {
       });
     });
   }
-
-  async #answerShedConnections(request: AdminRequest): Promise<AdminReply> {
-    if (request.method !== "POST") return makeMethodNotAllowedReply("POST");
-    const outcome = await shedConnections(this.#server.admin.shedding, readCaller(request), request.body);
-    const { status, fields = {}, error = null } = outcome;
-    return { ...makeCommandReply(fields, "shed_connections", error), status };
-  }
-
-  async #answerRestore(name: string, request: AdminRequest): Promise<AdminReply> {
-    if (request.method !== "POST") return makeMethodNotAllowedReply("POST");
-    const outcome = await this.#restore.run(this.#server.admin.restore, readCaller(request), request.body);
-    const { status, zxid, error = null } = outcome;
-    return { ...makeCommandReply(zxid === undefined ? {} : { last_zxid: zxid }, name, error), status };
-  }
 }
 
 const prometheusType = "text/plain; version=0.0.4; charset=utf-8";
@@ -172,8 +170,17 @@ function formatCommandLinks(commandPath: string): string {
   return httpCommands.map(({ name }) => `<a href="${commandPath}/${name}">${name}</a>\n<br/>\n`).join("");
 }
 
-function readCaller({ header, certificate }: AdminRequest): Caller {
-  return { authorization: header("authorization"), certificate };
+function readCaller({ header, certificate, address }: AdminRequest): Caller {
+  return { authorization: header("authorization"), certificate, address };
+}
+
+/** A command that reads the request's body. */
+type PostCommand = (caller: Caller, body: AdminRequest["body"]) => Promise<CommandOutcome>;
+
+async function answerPostCommand(name: string, request: AdminRequest, run: PostCommand): Promise<AdminReply> {
+  if (request.method !== "POST") return makeMethodNotAllowedReply("POST");
+  const { status, fields = {}, error = null } = await run(readCaller(request), request.body);
+  return { ...makeCommandReply(fields, name, error), status };
 }
 
 function answerReadiness(view: StatusView): AdminReply {

@@ -2,7 +2,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import {
   type Caller,
   type CommandHost,
-  type FileOutcome,
+  type CommandOutcome,
   refuseIfNotAllowed,
   refuseIfTooSoon,
 } from "./snapshot_command.ts";
@@ -23,10 +23,6 @@ export class RestoreError extends Error {
   override name = "RestoreError";
 }
 
-export interface RestoreOutcome extends FileOutcome {
-  readonly zxid?: Zxid;
-}
-
 const notPossible =
   "only a standalone server without workers accepts this command. Restore into the running ensemble with zoon restore FILE --path /, " +
   "or stop all servers and use zoon backup restore";
@@ -42,7 +38,7 @@ export class RestoreCommand {
     host: RestoreCommandHost,
     caller: Caller,
     body: AsyncIterable<Uint8Array> | null,
-  ): Promise<RestoreOutcome> {
+  ): Promise<CommandOutcome> {
     const { restore, errors } = host;
     const refusal = refuseIfNotAllowed("restore", host, caller);
     if (refusal !== undefined) return refusal;
@@ -53,7 +49,7 @@ export class RestoreCommand {
     if (limited !== undefined) return limited;
     this.#lastMs = host.nowMs();
     try {
-      return { status: 200, zxid: await restore(body) };
+      return { status: 200, fields: { last_zxid: await restore(body) } };
     } catch (error) {
       if (!(error instanceof RestoreError)) throw error;
       this.#lastMs = before;

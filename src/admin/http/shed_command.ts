@@ -1,5 +1,11 @@
 import * as z from "zod/mini";
-import { type Caller, type CommandHost, type FileOutcome, refuseIfNotAllowed } from "./snapshot_command.ts";
+import { readJsonBody } from "./json_body.ts";
+import {
+  type Caller,
+  type CommandHost,
+  type CommandOutcome,
+  refuseIfNotAllowed,
+} from "./snapshot_command.ts";
 
 /** The server interface that the `shed_connections` command uses. */
 export interface ShedCommandHost extends Pick<CommandHost, "authenticate"> {
@@ -9,11 +15,6 @@ export interface ShedCommandHost extends Pick<CommandHost, "authenticate"> {
   shed(percentage: number, done: (count: number) => void): void;
 }
 
-export interface ShedOutcome extends FileOutcome {
-  readonly fields?: { readonly connections_shed: number; readonly percentage_requested: number };
-}
-
-const bodyBytesMax = 4096;
 const example = 'send a body such as {"percentage": 25}';
 
 /**
@@ -24,30 +25,20 @@ export async function shedConnections(
   { authenticate, shed }: ShedCommandHost,
   caller: Caller,
   body: AsyncIterable<Uint8Array> | null,
-): Promise<ShedOutcome> {
+): Promise<CommandOutcome> {
   const refusal = refuseIfNotAllowed("shed_connections", { authenticate, isEnabled: true }, caller);
   if (refusal !== undefined) return refusal;
-  const percentage = body === null ? `Request body is required: ${example}` : await readPercentage(body);
+  const percentage = await readPercentage(body);
   if (typeof percentage === "string") return { status: 400, error: percentage };
   const count = await new Promise<number>((done) => shed(percentage, done));
   return { status: 200, fields: { connections_shed: count, percentage_requested: percentage } };
 }
 
 /** @returns The percentage, or what is wrong with the body. */
-async function readPercentage(body: AsyncIterable<Uint8Array>): Promise<number | string> {
-  let json: unknown;
-  try {
-    const decoder = new TextDecoder();
-    let text = "";
-    for await (const chunk of body) {
-      text += decoder.decode(chunk, { stream: true });
-      if (text.length > bodyBytesMax) throw new RangeError("the body is too long");
-    }
-    json = JSON.parse(text);
-  } catch {
-    return `Invalid JSON or failed to read request body: ${example}`;
-  }
-  const request = z.object({ percentage: z.union([z.number(), z.string()]) }).safeParse(json);
+async function readPercentage(body: AsyncIterable<Uint8Array> | null): Promise<number | string> {
+  const read = await readJsonBody(body, example);
+  if ("error" in read) return read.error;
+  const request = z.object({ percentage: z.union([z.number(), z.string()]) }).safeParse(read.json);
   if (!request.success) return `Missing required field: percentage; ${example}`;
   // Apache also accepts a quoted number, and drops any fractional part.
   const number = z.coerce.number().check(z.gte(0), z.lte(100)).safeParse(request.data.percentage);

@@ -1,6 +1,7 @@
 import type { PeerCertificate } from "../../base/network.ts";
 import type { AuthId } from "../../protocol/acl.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import type { CommandFields } from "../command.ts";
 import type { Counter } from "../../metrics/counter.ts";
 
 /** A file that is generated while it is being sent. */
@@ -43,17 +44,24 @@ export interface SnapshotCommandHost extends CommandHost {
   write(done: (snapshot: { readonly zxid: Zxid; readonly byteLength: number } | null) => void): void;
 }
 
-/** The credentials that the client has presented. */
+/** The client of a command, and the credentials that it has presented. */
 export interface Caller {
   /** The value of the `Authorization` header. */
   readonly authorization?: string;
   readonly certificate?: PeerCertificate;
+  /** See `AdminRequest.address`. */
+  readonly address?: string;
 }
 
-export interface FileOutcome {
+/** The result of a command for the super user. */
+export interface CommandOutcome {
   readonly status: number;
-  readonly headers?: Readonly<Record<string, string>>;
   readonly error?: string;
+  readonly fields?: CommandFields;
+}
+
+export interface FileOutcome extends CommandOutcome {
+  readonly headers?: Readonly<Record<string, string>>;
   readonly stream?: ByteStream;
 }
 
@@ -104,14 +112,24 @@ export class SnapshotCommand {
 export function refuseIfNotAllowed(
   command: string,
   { authenticate, isEnabled }: Pick<CommandHost, "authenticate" | "isEnabled">,
-  { authorization, certificate }: Caller,
+  caller: Caller,
 ): FileOutcome | undefined {
-  if (authorization === undefined) return { status: 401, error: "Auth info is missing for the command" };
-  const [scheme, credential = ""] = authorization.trim().split(/ +(.*)/s);
-  const ids = authenticate(scheme, credential, certificate);
+  if (caller.authorization === undefined) {
+    return { status: 401, error: "Auth info is missing for the command" };
+  }
+  const ids = authenticateCaller({ authenticate }, caller);
   if (ids === null) return { status: 401, error: "Not authenticated" };
   if (!ids.some((id) => id.scheme === "super")) return { status: 403, error: notSuperUser };
   return isEnabled ? undefined : { status: 503, error: `disabled by admin.${command}.enabled=false` };
+}
+
+/** @returns The ids that a caller's credentials prove; null if there are none. */
+export function authenticateCaller(
+  { authenticate }: Pick<CommandHost, "authenticate">,
+  { authorization = "", certificate }: Caller,
+): readonly AuthId[] | null {
+  const [scheme, credential = ""] = authorization.trim().split(/ +(.*)/s);
+  return authenticate(scheme, credential, certificate);
 }
 
 const notSuperUser =

@@ -1,10 +1,11 @@
 import { setTimeout } from "node:timers/promises";
 import { LimitedLog } from "../../base/limited_log.ts";
 import type { Logger } from "../../base/log.ts";
-import { ListenError, type PeerCertificate } from "../../base/network.ts";
+import { ListenError } from "../../base/network.ts";
 import type { AdminReply, AdminRequest } from "../../admin/http/admin_service.ts";
 import type { ByteStream } from "../../admin/http/snapshot_command.ts";
 import { SystemClock } from "../system_clock.ts";
+import { normalizeAddress } from "./address.ts";
 import { makeCommonServeOptions, readRequestTarget } from "./http_request.ts";
 import { listensOnIpv6 } from "./system_names.ts";
 
@@ -30,6 +31,8 @@ export function logErrorsOf(service: HttpService, logger: Logger): HttpService {
     },
   };
 }
+
+type HttpClient = Pick<AdminRequest, "address" | "certificate">;
 
 /** An HTTP port that is open. */
 export interface HttpListener {
@@ -75,27 +78,36 @@ function listenAt(hostname: string, port: number, service: HttpService): HttpLis
 /**
  * Serves HTTP on a Unix socket.
  *
- * @param certificate The one of the client whose requests arrive there; undefined without one.
+ * @param client The client whose requests arrive there; undefined if several clients share the socket.
  * @returns A function that stops accepting connections. The open ones are served until they end.
  */
 export function serveHttpOnUnixSocket(
   path: string,
   service: HttpService,
-  certificate?: PeerCertificate,
+  client?: HttpClient,
 ): () => void {
-  const server = Bun.serve({ ...makeServeOptions(service, certificate), unix: path });
+  const server = Bun.serve({ ...makeServeOptions(service, client), unix: path });
   return () => void server.stop();
 }
 
-function makeServeOptions(service: HttpService, certificate?: PeerCertificate) {
+function makeServeOptions(service: HttpService, client?: HttpClient) {
   return {
     ...makeCommonServeOptions(() => new Response(null, { status: 500 })),
     // Only a restore has a large body. It is not held in memory, but written to the disk as it arrives.
     maxRequestBodySize: Number.MAX_SAFE_INTEGER,
     idleTimeout: idleSeconds,
     fetch: (request: Request, server: Bun.Server<undefined>) =>
-      answer(service, request, (isOn) => server.timeout(request, isOn ? idleSeconds : 0), certificate),
+      answer(
+        service,
+        request,
+        (isOn) => server.timeout(request, isOn ? idleSeconds : 0),
+        client ?? { address: readAddress(server.requestIP(request)) },
+      ),
   };
+}
+
+function readAddress(peer: Bun.SocketAddress | null): string | undefined {
+  return peer === null ? undefined : normalizeAddress(peer.address);
 }
 
 /** Starts or stops the idle timer of a request's connection. */
@@ -118,7 +130,7 @@ function answer(
   service: HttpService,
   request: Request,
   setIdleTimer: SetIdleTimer,
-  certificate?: PeerCertificate,
+  client: HttpClient,
 ): Promise<Response> {
   setIdleTimer(false);
   const url = readRequestTarget(request);
@@ -129,7 +141,7 @@ function answer(
     parameter: (name) => url.searchParams.get(name) ?? undefined,
     header: (name) => request.headers.get(name) ?? undefined,
     body: request.body && readBody(request.body, setIdleTimer),
-    certificate,
+    ...client,
   }, ({ status, headers, body, stream }) => {
     setIdleTimer(true);
     const isHead = request.method === "HEAD";

@@ -47,12 +47,12 @@ export async function listenHttps(
   opened.defer(() => clients.forEach((each) => each.end()));
   let served = 0;
   /** @returns The socket of the HTTP server for a client, and what to do after the client's last request. */
-  const prepare = ({ certificate }: Socket) => {
+  const prepare = ({ certificate, remoteAddress: address }: Socket) => {
     inner.restore();
     if (certificate === undefined) return { place: inner.place, release() {} };
     const place = { ...inner.place, path: `${inner.place.path}-${++served}` };
     // Stopping also removes the socket's file.
-    return { place, release: serveHttpOnUnixSocket(place.path, service, certificate) };
+    return { place, release: serveHttpOnUnixSocket(place.path, service, { certificate, address }) };
   };
   const accept = (outer: Socket): SocketEvents => {
     clients.add(outer);

@@ -71,6 +71,7 @@ import { readErrorAtTheStart } from "./read_error_at_the_start.ts";
 import { returnedAfterRemoval } from "./returned_after_removal.ts";
 import { dnsFailures } from "./dns_failures.ts";
 import { lastAdviceApplies } from "./last_advice.ts";
+import { endedSessions } from "./ended_sessions.ts";
 import { oneHolder } from "./one_holder.ts";
 import { sickServers } from "./sick_servers.ts";
 import { silentLeaders } from "./silent_leaders.ts";
@@ -188,6 +189,7 @@ export const scenarios: readonly Scenario[] = [
   ...unnoticedElections,
   ...silentLeaders,
   ...oneHolder,
+  ...endedSessions,
   lastAdviceApplies,
   ...ownCommits,
   roundTrips,

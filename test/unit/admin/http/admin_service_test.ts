@@ -65,6 +65,11 @@ function send(question: Question, done: (reply: AdminReply) => void): void {
     snapshots: snapshots ?? snapshotAccess(),
     restore: restoreAccess(),
     shedding: { ...snapshotAccess(), shed: (_percentage, done) => done(0) },
+    sessions: {
+      ...snapshotAccess(),
+      status: () => statusOf(),
+      expire: (_id, _caller, done) => done("committed"),
+    },
     commandPath: "/commands",
   };
   new AdminService({ admin }, hasCommands).answer({
@@ -182,9 +187,15 @@ describe("/commands", () => {
   test.each([
     ["restore", "last_zxid"],
     ["shed_connections", "connections_shed"],
+    ["close_session", "session_id"],
   ])("%s needs a POST by the super user, from no other site", async (name, field) => {
     const run = async (method: string, headers: Record<string, string>) => {
-      const question = { path: `/commands/${name}`, method, headers, body: '{"percentage": 5}' };
+      const question = {
+        path: `/commands/${name}`,
+        method,
+        headers,
+        body: '{"percentage": 5, "session_id": 1}',
+      };
       const { status, body } = await new Promise<AdminReply>((done) => send(question, done));
       return [status, body.includes(field)];
     };
@@ -294,7 +305,7 @@ describe("/commands/restore", () => {
     command.run(access, superUser, body);
 
   test("gives the snapshot to the server, and says where the new data begin", async () => {
-    expect(await run(restoreAccess())).toEqual({ status: 200, zxid: 9 });
+    expect(await run(restoreAccess())).toEqual({ status: 200, fields: { last_zxid: 9 } });
   });
 
   test("a refused snapshot does not use up the allowance, a restored one does", async () => {
