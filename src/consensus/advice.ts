@@ -119,8 +119,8 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
 /**
  * The advice for a member that cannot join a server which has, or had, a leader.
  *
- * @param other The data of that server, if it tells.
- * @param isUnlisted That server's list of members lacks this one.
+ * @param other The data summary in the vote of `server`; undefined if it sends none.
+ * @param isUnlisted True if the member list of `server` does not include this server.
  */
 function adviseUnableToJoin(
   { data, membership }: ElectionInput,

@@ -15,7 +15,8 @@ export type Votes = ReadonlyMap<ServerId, Notification>;
 
 export interface Ballots {
   /**
-   * The votes of the voters that have no leader. A new server counts as such until its leader is established.
+   * The votes of the voters that have no leader. The vote of a new (empty) server is included until its
+   * leader is established.
    */
   readonly cast: Votes;
   /** The voters whose data is unknown, because no vote has revealed it. */
@@ -27,8 +28,8 @@ export interface Ballots {
   /** The vote with the best data in the latest round. */
   readonly best: Vote | null;
   /**
-   * From then on the votes are certain, monotonic ms. Apache's servers repeat an old vote over a new
-   * connection, and the present one follows at once.
+   * The time from which the votes can be trusted to be current, monotonic ms. Over a new connection an Apache
+   * server first repeats an old vote, and sends its current vote right afterwards.
    */
   readonly certainFromMs: number;
 }

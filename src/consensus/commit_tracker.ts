@@ -67,8 +67,9 @@ export class CommitTracker {
   /**
    * Proposals up to `zxid` are durable on server `from`, which may be this one.
    *
-   * Acks of committed proposals commit nothing, but {@link ackedBy} has to know them. They come from slow
-   * disks, this server's included, from observers that log, and with counter 0 as the answer to UPTODATE.
+   * An ack of a committed proposal commits nothing, but is recorded for {@link ackedBy}. Such acks come from
+   * slow disks (this server's included), from observers that log txns, and as the answer to UPTODATE, which
+   * carries counter 0.
    */
   onAck(from: ServerId, zxid: Zxid, effects: CommitTrackerEffects): void {
     if (zxid <= this.#lastCommitted) {
@@ -87,9 +88,9 @@ export class CommitTracker {
   }
 
   /**
-   * Server `from` was synchronized again and has nothing after `zxid` any more: it cut off what was not
-   * committed, and will get it again. Its old acks must not count, or a txn could be committed that only this
-   * server has.
+   * Server `from` was synchronized again, and its log now ends at `zxid`: it dropped its uncommitted txns,
+   * and will be sent them again. Its earlier acks of these txns must not count, or a txn could be committed
+   * that is durable only on this server.
    */
   onResynced(from: ServerId, zxid: Zxid): void {
     this.#tally.forget(from, zxid);
@@ -97,8 +98,8 @@ export class CommitTracker {
   }
 
   /**
-   * The proposal with this zxid is a reconfiguration. It and those that follow need the old quorum and the
-   * new one (QuorumPeer's last seen configuration).
+   * The proposal with this zxid is a reconfiguration. Until it commits, that proposal and all later ones need
+   * acks from both the old and the new quorum (QuorumPeer's last seen configuration).
    */
   onReconfigProposed(zxid: Zxid, quorum: Quorum): void {
     assert(this.#next === null, "only one membership change is pending at a time");

@@ -27,7 +27,8 @@ export class CommittedLog {
   #newest: Zxid = -1;
 
   /**
-   * @param countMax Entries kept at least (`commitLogCount`), while they take no more than `bytesMax` bytes.
+   * @param countMax Maximum number of entries (`commitLogCount`). Fewer are kept if their size exceeds
+   *   `bytesMax`.
    */
   constructor(countMax: number, bytesMax: number) {
     this.#countMax = countMax;
@@ -66,7 +67,8 @@ export class CommittedLog {
   }
 
   /**
-   * Appends an entry without a copy, so its bytes must not change. Ignores it unless its zxid is the newest.
+   * Appends an entry without a copy, so its bytes must not change. Ignores the entry unless its zxid is
+   * higher than {@link base} and than the zxid of every earlier entry.
    */
   appendWithoutCopy(entry: LoggedEntry): void {
     if (!this.#isNew(entry.zxid)) return;

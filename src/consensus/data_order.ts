@@ -2,9 +2,8 @@
  * Compares the data of servers, in three ways:
  *
  * - {@link compare} is ZAB's order: the later current epoch, then the higher zxid. Elections use it.
- * - {@link hasStrictlyMoreTxns} overrides that order if one server has all txns of the other, and more
- * committed ones
- *   (`eligibility.ts`, rule 5a).
+ * - {@link hasStrictlyMoreTxns} overrides that order if one server holds every txn of the other, and also
+ *   committed txns that the other lacks (`eligibility.ts`, rule 5a).
  * - {@link chooseBestData} picks the data that an operator should go on with, which may be damaged. The
  *   advice to operators (`advice.ts`) and `zoon recover-quorum` both use it, so they agree.
  */
@@ -28,15 +27,16 @@ export function rankOf({ currentEpoch, zxid }: DataSummary): Rank {
 }
 
 /**
- * True if `other` has all txns of `one`, and committed ones beyond them. Then `one` forfeits, whatever its
- * rank.
+ * True if `other` holds every txn of `one`, and also committed txns that `one` lacks. Then `one` forfeits,
+ * whatever its rank.
  */
 export function hasStrictlyMoreTxns(other: DataSummary, one: DataSummary): boolean {
   return hasAllTxns(other, one) && lacksCommitted(one, other);
 }
 
 /**
- * @returns The data that an operator should go on with; of equal ones the first. Undefined if there is none.
+ * @returns The data that an operator should continue with; the first in `all` if several are equally good.
+ *   Undefined if `all` is empty.
  */
 export function chooseBestData<Data extends DataSummary>(all: readonly Data[]): Data | undefined {
   const sorted = all.toSorted((one, other) =>
@@ -50,7 +50,10 @@ export function chooseBestData<Data extends DataSummary>(all: readonly Data[]): 
   return rivals.find((one) => !forfeits(one)) ?? sorted[0];
 }
 
-/** Ranks data with txns first, then intact data: damage may have destroyed any part of the tree. */
+/**
+ * Data with txns ranks above data without any. Next, intact data ranks above damaged data, since damage may
+ * have destroyed any part of the tree.
+ */
 function scoreData(data: DataSummary): number {
   return (findNewestTxn(data) > 0 ? 3 : 0) + ["empty", "damaged", "whole"].indexOf(data.state);
 }

@@ -35,8 +35,9 @@ export class ElectedLeader {
   }
 
   /**
-   * True if `from` is the leader and votes for another server, or in a later round. Within a round a server
-   * never returns to a worse vote, so a vote for another server is the newer one.
+   * True if `from` is the elected leader, and now votes for another server or in a later round. Within a
+   * round a server never returns to a worse vote, so its vote for another server must be newer than its vote
+   * for itself.
    */
   hasMovedOn(from: ServerId, { leader, electionEpoch }: Notification): boolean {
     if (!this.#isProvisional || from !== this.#vote.leader) return false;
@@ -71,8 +72,8 @@ export class ElectedLeader {
   }
 
   /**
-   * False once the epoch is established, and for a leader that a reconfiguration designated: it was elected
-   * in no round.
+   * False once the epoch is established, and for a leader that a reconfiguration designated, since no
+   * election round chose that leader.
    */
   get #isProvisional(): boolean {
     return !this.#isEstablished && this.#vote.electionEpoch >= 0;

@@ -55,10 +55,11 @@ export class Election {
   /** True if this server does not vote, and only waits for the result. */
   #observes = false;
   /**
-   * From then on this server assumes that the others need it:
+   * From this time on (monotonic ms), this server assumes that the others need it:
    * - An observer takes part. A reconfiguration that only the others know of may have given it a vote.
    *   (Apache's observers always take part.)
-   * - A voter follows a leader if it completes that leader's quorum itself.
+   * - A voter counts itself towards the quorum of an existing leader, and follows that leader if the quorum
+   *   is then complete.
    */
   #neededFromMs = Infinity;
   /** This server is not a candidate and votes for nobody yet, so its vote does not count. */
@@ -70,14 +71,15 @@ export class Election {
   #unfinishedWith: InitialVote | undefined;
   #proposal: Vote = { leader: nobody, zxid: longMin, electionEpoch: 0, peerEpoch: longMin };
   /**
-   * Votes of this round. A server that is not a candidate has no round of its own, and keeps those of all.
+   * The votes of this round. A server that is not a candidate has no round of its own, so it keeps each
+   * voter's latest vote, from any round.
    */
   #received: Tally = new Map();
   /** Votes of servers that have a leader, from any round, since this server started to look. */
   #settled: Tally = new Map();
   /**
-   * Voters that abstain, in this round and all later ones. Nobody waits for their votes, which come only
-   * after others, if at all. They are told the result.
+   * Voters that abstain, in this round and all later ones. The election does not wait for them: they vote
+   * only after other servers have voted, if at all. They are sent the result.
    */
   #abstaining = new Set<ServerId>();
 
@@ -137,8 +139,8 @@ export class Election {
 
   /**
    * Starts to look for a leader, in a new round. If the last leader moved on to a better candidate within its
-   * round, this server continues that round instead. A new one would make all others start over, without end
-   * where their member lists differ.
+   * round, this server continues that round instead. A new round would make all other servers start over, and
+   * could do so endlessly if their member lists differ.
    */
   look(own: InitialVote, nowMs: number): void {
     this.leave();
@@ -167,8 +169,8 @@ export class Election {
   }
 
   /**
-   * This server is not a candidate, and votes for another one. Within a round it never returns to a worse
-   * vote.
+   * Casts the vote of this server, which is not a candidate, for another server. Within a round, a vote that
+   * is no better than the one already cast is ignored.
    */
   voteFor(vote: Vote, nowMs: number): void {
     assert(this.#initial?.isCandidate === false, "only a non-candidate is told how to vote");
@@ -181,8 +183,8 @@ export class Election {
   }
 
   /**
-   * The role ended, and the log is not at rest yet, so this server does not know what to vote with. It stops
-   * speaking for its old leader, and ignores votes until {@link look}.
+   * Called when the role has ended. The log may still be writing, so this server does not yet know the zxid
+   * for its vote. It stops naming its old leader to others, and ignores votes until {@link look}.
    */
   leave(): void {
     if (this.#state !== "LOOKING") this.#looking.clear();
@@ -190,7 +192,9 @@ export class Election {
     this.#endRound();
   }
 
-  /** Takes a vote as the result: at the end of each election, or if a reconfiguration designates a leader. */
+  /**
+   * Adopts a vote as the result: at the end of each election, or if a reconfiguration designates a leader.
+   */
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.#endRound();
     this.#unfinishedWith = undefined;
@@ -200,8 +204,8 @@ export class Election {
   }
 
   /**
-   * The leader's new epoch is established. From now on every member votes with it; otherwise a server that
-   * joins later would find no quorum that agrees. (QuorumPeer.updateElectionVote)
+   * The leader's new epoch is established. From now on every member's vote carries that epoch; otherwise a
+   * server that joins later would find no quorum that agrees. (QuorumPeer.updateElectionVote)
    */
   setPeerEpoch(peerEpoch: number): void {
     assert(
@@ -327,8 +331,9 @@ export class Election {
 
   #onLookingVote(from: ServerId, notification: Notification, nowMs: number): void {
     const hadLeader = this.#settled.delete(from);
-    // An observer follows what voters decide. A server that is not listed does take part: a reconfiguration
-    // that the others know of may have given it a vote, which they then need.
+    // An observer only follows the voters' decision. A server that is not on its own member list does take
+    // part: a reconfiguration that only the others know of may have made it a voter, and then they need its
+    // vote.
     if (this.#observes) return;
     if (notification.zxid === abstainingZxid) return this.#onAbstention(from, notification, nowMs);
     const vote = toLookingVote(copyVote(notification));
@@ -342,9 +347,10 @@ export class Election {
     const weightOf = (sid: ServerId) => this.#membership.weightOf(sid);
     const isBetter = vote.electionEpoch > this.#round || beats(vote, this.#proposal, weightOf);
     if (isBetter && vote.leader === this.#membership.self && beats(vote, this.#ownVote(), weightOf)) {
-      // The vote is for this server, with data that it has lost in a crash since. It must not be elected for
-      // those. Votes are final within a round, so it begins the next one. Apache's servers accept such an
-      // election.
+      // The vote names this server, with a newer epoch or zxid than its data has now, as after a crash in
+      // which it lost txns. This server must not win an election with txns that it no longer has. Votes are
+      // final within a round, so this server begins the next round. (Apache's servers accept such an
+      // election.)
       this.#round = vote.electionEpoch;
       return this.#beginRound(nowMs);
     }
@@ -371,14 +377,15 @@ export class Election {
     if (!this.#initial!.isCandidate) return this.#decideIfQuorumAgrees(nowMs);
     if (this.#proposal.leader === from) {
       if (leader !== from) {
-        // The candidate votes for a server that this one refuses. An Apache server does so in every round.
+        // This server's candidate votes for a third server, which this server refuses. An Apache candidate
+        // does so in every round, so limit the rate of new rounds.
         if (nowMs < this.#withdrewAtMs + this.#times.notificationMsMin) {
           return this.#decideIfQuorumAgrees(nowMs);
         }
         this.#withdrewAtMs = nowMs;
       }
-      // This server votes for one that is not a candidate any more. Votes are final within a round, so it
-      // begins the next one.
+      // The server that this server votes for is no longer a candidate. Votes are final within a round, so
+      // this server begins the next round.
       if (isLaterRound(electionEpoch, this.#round)) this.#round = electionEpoch;
       return this.#beginRound(nowMs);
     }
@@ -430,19 +437,20 @@ export class Election {
     return mayJoin && isNeeded ? new Map(this.#settled).set(self, vote) : this.#settled;
   }
 
-  /** True if a quorum has this vote's leader, and the leader says that it leads. */
+  /** True if a quorum agrees on this vote's leader, and the leader says that it leads. */
   #isDecisive(votes: Tally, vote: HeardVote): boolean {
     const { self, quorums } = this.#membership;
     if (vote.leader !== self) {
-      // To follow decides nothing, so a quorum of one membership suffices: this server may know a proposed
-      // membership that the others have given up since. Apache requires a quorum of both, and such a server
-      // never finds its leader again.
+      // Following an existing leader elects nobody, so a quorum of either membership suffices. This server
+      // may know a proposed membership that the others have since abandoned. Apache requires a quorum of both
+      // memberships, so an Apache server in that state never finds its leader again.
       return quorums.some((quorum) => isQuorum(votes, vote, [quorum])) &&
         claimsLeadership(votes, vote.leader);
     }
     if (!this.#initial!.isCandidate || !isQuorum(votes, vote, quorums)) return false;
     // The others elected this server. Apache compares only the round, but a restarted leader may reach the
-    // same number before its former followers notice the restart. So its data has to be the same, too.
+    // same round number before its former followers notice the restart. So the vote's zxid and epoch must
+    // also match this server's data.
     const own = this.#ownVote();
     return this.#membership.selfVotes && vote.electionEpoch === this.#round &&
       vote.zxid === own.zxid && vote.peerEpoch === own.peerEpoch;

@@ -17,8 +17,8 @@ export interface ElectionMembership {
    */
   readonly selfObserves: boolean;
   /**
-   * Of the committed configuration, and of the last seen one when that is newer: a leader needs a quorum of
-   * each.
+   * The quorum of the committed configuration, and the quorum of the last seen configuration if that one is
+   * newer. A leader needs both.
    */
   readonly quorums: readonly Quorum[];
   /** Weight of a server's vote in the committed configuration (default: 1). */
@@ -31,15 +31,16 @@ export interface ElectionMembership {
 export interface ElectionEffects {
   /** Sends a notification now or, if there is no connection, as soon as there is one. */
   send(to: ServerId, notification: Notification): void;
-  /** Connects to those of `peers` that are not connected, and retries until the election is decided. */
+  /** Connects to each server in `peers` that is not connected, and retries until the election is decided. */
   connect(peers: readonly ServerId[]): void;
   /** The election ended: this server is LEADING if `vote.leader` is itself, else FOLLOWING or OBSERVING. */
   decided(vote: Vote, state: Exclude<PeerState, "LOOKING">): void;
   /**
-   * While this server is LOOKING, `from` sent another configuration than the committed one; unchecked text.
+   * Called if, while this server is LOOKING, `from` sends a configuration that differs from the committed
+   * one. `text` has not been validated.
    *
-   * @returns True if it is newer and {@link Election.setMembership} will follow. The vote that came with it
-   *   is ignored.
+   * @returns True if that configuration is newer. Then {@link Election.setMembership} will follow, and the
+   *   vote that came with the configuration is ignored.
    */
   configSeen(from: ServerId, text: string): boolean;
   /** Called when a voter is LOOKING and proposes `vote` while this server is the leader. */

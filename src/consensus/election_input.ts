@@ -118,8 +118,8 @@ export class ReceivedVotes {
   }
 
   /**
-   * The newest epoch that a member without a leader has accepted. A diverged one counts for another
-   * history.
+   * The highest accepted epoch among the members that are LOOKING. Members that have diverged or forfeited
+   * are ignored, since their epochs may belong to another history.
    */
   get newestAcceptedEpoch(): number {
     const epochs = this.heard.values().map(({ vote }) =>
@@ -177,8 +177,8 @@ export function isOtherHistory(own: DataSummary, vote: Notification): boolean {
 }
 
 /**
- * @param vote The latest vote of a server. Apache's servers tell no history.
- * @param zxid That of a vote for this server.
+ * @param vote The latest vote of a server. The vote of an Apache server carries no history.
+ * @param zxid The zxid in a vote that proposes that server as the leader, if there is such a vote.
  */
 export function historyFromVote(vote: Notification | undefined, zxid?: Zxid): HistoryUpTo {
   if (vote?.data !== undefined) {

@@ -231,7 +231,7 @@ function applyCandidacyWait(
   const followers = findLastFollowers(input, votes);
   const followedUntilMs = computeFollowedUntilMs(input, followers);
   if (nowMs < followedUntilMs) return { candidacy, waitsSinceMs: Infinity, candidateAtMs: followedUntilMs };
-  // A voter that has not given up this server by now is stuck, and helps to elect nobody.
+  // A voter that still follows this server by now is stuck, so it does not count towards any quorum.
   const canElect = (voters: ServerId[]) =>
     hasQuorum(membership, voters.filter((id) => !followers.includes(id)));
   const couldWin = isEmpty ? areAllNew(input, ballots) : canElect([membership.self, ...votes.keys()]);
@@ -254,8 +254,9 @@ function findLastFollowers({ membership, ineligibleReason }: ElectionInput, vote
 
 /**
  * Rule 8: Apache's followers retry a blocked port for the whole `initLimit`, and only then can the others
- * elect a leader. A follower that takes longer may be stuck or slow: those of 3.4 take 54 s by default. So it
- * also gets as much time as the outage had lasted at its vote, and a slow one succeeds in the end.
+ * elect a leader. A follower that takes longer may be stuck, or only slow: a ZooKeeper 3.4 follower takes 54
+ * s by default. So the wait is extended by the time for which the outage had lasted when the follower voted.
+ * Each wait is thus longer than the last, and in the end is long enough for a slow follower.
  *
  * @returns By when all `followers` should have given up; 0 if there are none.
  */
@@ -415,7 +416,8 @@ function refusesVote(input: ElectionInput, candidacy: Candidacy, vote: Notificat
   if (data.state === "whole" && !withholdsData(candidacy)) {
     // A candidate that ranks below this server will lose anyway, so there is no need to refuse it.
     if (compare(vote, rankOf(data)) < 0) return false;
-    // The candidate must also have those txns of this server that another voter knows are committed.
+    // Another voter may know that more of this server's txns are committed. The candidate must hold these
+    // txns, too.
     const contained = collectVoterData(input).map(({ data }) => data).filter((each) =>
       !lacksCommitted(data, each)
     );

@@ -62,7 +62,8 @@ export class EpochChoice {
 
   /**
    * @returns The epoch that this server should accept before it steps down, so that its next leadership
-   *   begins above `epoch`, or as near to it as is allowed; undefined if it has done so.
+   *   begins above `epoch`, or as near to `epoch` as `epochJumpMax` allows. Undefined if its accepted epoch
+   *   is already at least `epoch`.
    */
   epochToAcceptFor(epoch: number): number | undefined {
     const next = Math.min(epoch, this.#accepted + epochJumpMax);

@@ -55,7 +55,8 @@ export class Heartbeat {
   /**
    * A heartbeat is sent now.
    *
-   * @param isServing False during an election or a synchronization. That work says nothing about a leader's.
+   * @param isServing False during an election or a synchronization. Busy periods in these phases do not
+   *   lengthen the timeout, since they do not predict the work of a serving server.
    */
   onDue(nowMs: number, isServing: boolean): void {
     if (nowMs >= this.#workUntilMs) this.#workMs = 0;
@@ -65,7 +66,7 @@ export class Heartbeat {
   }
 
   /**
-   * Work of about this time follows, or is being done.
+   * Announces about `workMs` of work, which is about to begin or is in progress.
    * @returns True if that suspends the timeout, so that a heartbeat must be sent now.
    */
   announce(workMs: number): boolean {

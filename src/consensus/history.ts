@@ -42,7 +42,8 @@ export type HistoryUpTo = Pick<DataSummary, "history" | "zxid">;
 
 export type Answer =
   /**
-   * The other server has all that this one knows was committed. What this one has beyond that may be cut off.
+   * The other server holds every txn that this server knows was committed. This server's later txns may be
+   * truncated.
    */
   | "contains"
   /** A decision allows the other server's data to replace all data here. */
@@ -66,8 +67,8 @@ export function compareHistories(own: DataSummary, other: HistoryUpTo): Answer {
   if (decision === undefined) return contains(other, own.history, own.committed) ? "contains" : "lacks";
   const isRepair = decision === findUnusedDecision(other) && decision.decision!.kind === "repair";
   if (isRepair && own.state === "whole" && own.zxid >= decision.follows) return "lacks";
-  // A decision is no election: it does not show that a txn was never committed. So it has to cover all of
-  // them.
+  // Unlike an election, a decision does not prove that a missing txn was never committed. So the decision
+  // must cover all txns of this server, committed or not.
   return replacesIf(contains(other, own.history, asFullyCommitted(own).committed));
 }
 
@@ -92,8 +93,7 @@ export function asFullyCommitted(data: DataSummary): DataSummary {
 }
 
 /**
- * @returns The txns of `own` that `other` has not, as the zxids before the first and of the last; null if
- *   there are none.
+ * @returns The range of the txns of `own` that `other` lacks: `after < zxid <= upTo`. Null if there are none.
  */
 export function findLostTxns(own: DataSummary, other: HistoryUpTo): { after: Zxid; upTo: Zxid } | null {
   const upTo = own.hadAtLeast;
@@ -103,8 +103,8 @@ export function findLostTxns(own: DataSummary, other: HistoryUpTo): { after: Zxi
 }
 
 /**
- * @returns The newest txn of this data. A repair adds none: until a txn follows it, its data is as new as
- *   what it was made from.
+ * @returns The zxid of the newest txn of this data. A repair adds no txn: until the first write after a
+ *   repair, the result is the newest txn of the data that was repaired.
  */
 export function findNewestTxn(data: HistoryUpTo): Zxid {
   const unused = findUnusedDecision(data);
@@ -153,16 +153,16 @@ function hasEntry(history: History, { epoch, fingerprint }: HistoryEntry): boole
 }
 
 /**
- * A history keeps this number of its oldest entries, of its newest ones, and of the newest decisions between
- * them.
+ * The limits of a history: it keeps its `oldestMax` oldest entries, its `newestMax` newest entries, and its
+ * `decisionsMax` newest decisions or gaps.
  */
 const oldestMax = 8;
 const newestMax = 24;
 const decisionsMax = 8;
 
 /**
- * @returns A history with more entries. They replace those of the same epochs, but keep a fingerprint that
- *   they lack.
+ * @returns `history`, merged with `added`. An added entry replaces the entry of the same epoch, unless only
+ *   the old entry has a fingerprint.
  */
 export function withEntries(history: History, added: History): History {
   const byEpoch = new Map(history.map((entry) => [entry.epoch, entry]));
@@ -180,7 +180,7 @@ export function withEntries(history: History, added: History): History {
 
 /**
  * @param zxid The zxid of some data. With counter 0 it may be the beginning of an epoch, which is no txn.
- * @returns The entries that hold for this data, and its newest txn.
+ * @returns The history entries that apply to this data, and the zxid of its newest txn.
  */
 export function cutHistoryAt(history: History, zxid: Zxid): HistoryUpTo {
   assert(zxid >= 0, "the zxid is not negative");

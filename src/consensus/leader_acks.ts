@@ -1,11 +1,11 @@
 /**
- * Tells followers what the leader's own disk has, so that they can commit by themselves.
+ * Tells followers which txns are durable on the leader, so that they can commit by themselves.
  *
  * Problem: a write at a follower takes two round trips: request and proposal, then ack and COMMIT.
  *
  * Idea: a txn is committed once a quorum has it on disk, even before the leader knows that. With three
  * voters, the leader and one follower are a quorum. So after its fsync the leader sends LEADERACK, and the
- * follower commits that txn as soon as its own disk has it, too.
+ * follower commits the txn as soon as it is durable on the follower, too.
  *
  * A follower can then be ahead of its leader: `committed at the follower <= min(told, durable there)`, where
  * _told_ is the newest LEADERACK that it was sent. Until the leader has caught up, it must neither answer a
@@ -20,14 +20,17 @@ export class LeaderAcks {
   /** No follower has committed a later txn by itself. */
   highestTold: Zxid = -1;
   readonly #effects: Pick<LeaderProtocolEffects, "sendLeaderAck">;
-  /** By server, not by connection: a follower may return before its ack has reached the leader. */
+  /**
+   * The newest LEADERACK sent to each follower. Keyed by server id, not by connection: a follower may
+   * reconnect before its ack has reached the leader.
+   */
   readonly #told = new Map<ServerId, Zxid>();
 
   constructor(effects: Pick<LeaderProtocolEffects, "sendLeaderAck">) {
     this.#effects = effects;
   }
 
-  /** @param followers Each of them is a quorum with the leader. */
+  /** @param followers The followers that each form a quorum together with the leader. */
   tell(followers: readonly LearnerProgress[], zxid: Zxid): void {
     for (const follower of followers) {
       // The answer to a move must arrive before the follower applies a later txn, which may end the session.

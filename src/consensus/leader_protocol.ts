@@ -24,9 +24,9 @@ export type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
  * 1. W1: a quorum of voters has reported its accepted epochs. The leader chooses an epoch above them all, so
  *    that no two leaders serve in the same epoch.
  * 2. W2: a quorum has written the new epoch to disk as accepted, so no earlier leader can commit any more.
- *    Each ack also tells the voter's newest txn. If a voter has newer data than the leader, its ack does not
- *    count, and the leader steps down if that voter could lead. So after W2 the leader has every committed
- *    txn.
+ *    Each ack also carries the voter's newest zxid. If a voter has newer data than the leader, its ack does
+ *    not count, and the leader steps down if that voter could lead. So after W2 the leader has every
+ *    committed txn.
  * 3. W3: a quorum has all txns of the leader and the new current epoch on disk. So every later leader will
  *    have the txns that clients are about to see.
  *
@@ -43,7 +43,10 @@ export class LeaderProtocol {
   readonly #effects: LeaderProtocolEffects;
   readonly #learners: LearnerConnections;
   readonly #acks: LeaderAcks;
-  /** The followers that are a quorum with the leader alone. Cached, since each fsync and sync needs them. */
+  /**
+   * The followers that each form a quorum together with the leader. Cached, since each fsync and sync needs
+   * them.
+   */
   #sufficient: readonly LearnerProgress[] = [];
   /** Chooses the new epoch while the leader waits for learners to connect (W1). */
   readonly #choice: EpochChoice;
@@ -215,10 +218,11 @@ export class LeaderProtocol {
   }
 
   /**
-   * A follower may have accepted a later epoch, from a leader that never served. Then it may not follow this
-   * one, and another election gives this leader a later epoch. (Apache's leader leaves the follower out.) But
-   * a follower that could win the election is left out here, too: an ensemble that lost its data must not
-   * lose what it has written since.
+   * True if the leader must step down because a voter has accepted a later epoch, from a leader that never
+   * served. That voter may not follow this leader, and another election gives this leader a higher epoch. (An
+   * Apache leader leaves the voter out.) Exception: an established leader also leaves the voter out if the
+   * voter could win that election. Otherwise an ensemble that once lost its data could lose the txns that it
+   * has written since.
    */
   #mustStepDownFor(learner: LearnerProgress, info: LearnerIntroduction, nowMs: number): boolean {
     if (!this.#isVoter(learner) || info.acceptedEpoch <= this.epoch) return false;
@@ -274,8 +278,9 @@ export class LeaderProtocol {
   }
 
   /**
-   * A learner has newer data. If it can lead, it must: another election finds it at once. Otherwise an
-   * election would end with this leader again, and nothing committed is lost, because a quorum has that.
+   * Drops a learner whose data is newer than the leader's. If the learner may lead, the leader steps down,
+   * and the next election finds the learner at once. Otherwise the leader stays, since an election would only
+   * choose it again. No committed txn is lost then, because each one is durable on a quorum.
    */
   #onLearnerAhead(learner: LearnerProgress, currentEpoch: number): void {
     this.#drop(learner, "its data is newer than the leader's");
@@ -299,7 +304,7 @@ export class LeaderProtocol {
     this.#resumeWaitingLearners(learner);
   }
 
-  /** The leader's own disk has the txns up to `zxid`, which is not committed yet. */
+  /** The txns up to `zxid` are durable on the leader. `zxid` is not committed yet. */
   onDurable(zxid: Zxid): void {
     // A follower must not reply to a reconfiguration before the new membership is in force.
     if (this.#quorums.length === 1) this.#acks.tell(this.#sufficient, zxid);
@@ -308,7 +313,7 @@ export class LeaderProtocol {
   /**
    * A queued follower waits for txns to be committed, and the quorum may need its own ack of them.
    *
-   * @returns The newest txn that its ACKEPOCH acks; -1 for none.
+   * @returns The newest zxid for which the learner's ACKEPOCH counts as an ack; -1 for none.
    */
   findQueuedAck(learner: LearnerProgress): Zxid {
     if (learner.phase !== "queued" || learner.isObserver) return -1;
@@ -337,11 +342,12 @@ export class LeaderProtocol {
   }
 
   /**
-   * Ends what took too long, sends pings, and checks that a quorum still follows.
+   * Enforces the timeouts, sends pings, and checks that a quorum still follows.
    *
-   * @param ownZxid The newest proposal that is on this server's own disk, or committed. A follower is not
-   *   late with its ack of a newer one. Nor does the time count in which this zxid stays the same: servers
-   *   may share a disk, and one stall stops them all. Apache's leader disconnects its followers then.
+   * @param ownZxid The newest proposal that is committed, or durable on this server. A follower's ack of a
+   *   newer proposal is never overdue. While newer proposals wait and `ownZxid` does not advance, the time
+   *   does not count against a follower either: servers may share a disk, and one stall then stops them all.
+   *   (An Apache leader disconnects its followers in such a stall.)
    */
   onTimer(nowMs: number, ownZxid: Zxid): void {
     if (this.#isOver) return;
@@ -361,8 +367,9 @@ export class LeaderProtocol {
   }
 
   /**
-   * True if a quorum is connected, and W2 cannot end all the same. That happens if a voter of W1 has left,
-   * and another one has come whose ack does not count. In the next epoch it will.
+   * True if a quorum is connected, but W2 can never complete. That happens if a voter that counted in W1 has
+   * disconnected, and the voter that took its place sent an ACKEPOCH that does not count. That voter's ack of
+   * the next epoch will count.
    */
   get #needsAnotherEpoch(): boolean {
     if (this.#phase !== "history" || this.isWithoutFollowers) return false;
@@ -407,8 +414,8 @@ export class LeaderProtocol {
   /**
    * Steps down unless a quorum still follows. Called each tick, and with each heartbeat.
    *
-   * A follower counts for twice its heartbeat timeout, so that the leader is not the first to give
-   * up. No session depends on this timer: see serving/session_leases.ts.
+   * A silent follower still counts towards the quorum for twice its heartbeat timeout, so that the leader is
+   * not the first to give up. No session depends on this timer: see serving/session_leases.ts.
    */
   checkQuorum(nowMs: number): void {
     if (this.#isOver || this.#phase !== "broadcast") return;
@@ -426,7 +433,8 @@ export class LeaderProtocol {
   }
 
   /**
-   * Too few voters have followed. If others were too far ahead, the next leadership begins nearer to them.
+   * Steps down because too few voters have followed. If some voters had accepted epochs too far ahead, first
+   * raises this server's accepted epoch towards theirs.
    */
   #giveUp(reason: string): void {
     const { votersAhead, newestAhead } = this.#choice;
@@ -454,9 +462,10 @@ export class LeaderProtocol {
   }
 
   /**
-   * W2. In a proposed configuration it is enough that the remaining voters are no quorum: then they cannot
-   * have committed anything. A wait for a quorum might never end, because a voter that is being added may
-   * have newer data, and cannot lead.
+   * True if these acks complete W2. The committed configuration needs a quorum of acks. In a proposed
+   * configuration it is enough that the voters without an ack are not a quorum: then they cannot have
+   * committed anything by themselves. A wait for a quorum of that configuration might never end, because a
+   * voter that is being added may have newer data, and cannot lead.
    */
   #mayBeginEpochWith(accepted: ReadonlySet<ServerId>): boolean {
     const all = new Set(accepted).add(this.#options.self);
@@ -552,7 +561,8 @@ export class LeaderProtocol {
    */
   #maybeSynchronize(learner: LearnerProgress, nowMs = -Infinity): void {
     if (learner.phase !== "waitSync" && learner.phase !== "queued") return;
-    // TRUNC or SNAP would take a txn from the learner that its clients may have seen.
+    // The learner may have committed a txn by itself, and its clients may have seen that txn. Until the
+    // leader has applied the txn, TRUNC or SNAP would remove it from the learner.
     const ownCommit = this.#acks.findOwnCommit(learner);
     const mayBeAhead = this.#options.isUnapplied(ownCommit);
     if (mayBeAhead && learner.phase === "waitSync" && learner.durableZxid === null) {
@@ -569,13 +579,15 @@ export class LeaderProtocol {
   }
 
   /**
-   * Apache's learners keep their old logs and snapshots, and at a start they go by the highest zxid in them.
-   * So a snapshot must have a zxid that is at least the learner's own. The learner waits until there is one:
+   * An Apache learner keeps its old logs and snapshots after SNAP, and at its next start it recovers to the
+   * highest zxid in these files. So the zxid of the snapshot must be at least the learner's own. The learner
+   * waits until the leader can send such a snapshot:
    *
-   * - If it has proposals of this leader, it waits until the tree has them, too.
-   * - If it has newer txns of an earlier epoch, its snapshot gets the zxid that starts this epoch. Later
-   *   leaders take that zxid as proof that the epoch began. So the learner waits until a quorum has the
-   *   epoch, or lacks only such learners.
+   * - If the learner has logged proposals of this leader, it waits until the leader has applied them.
+   * - If the learner has txns of an earlier epoch that are newer than the leader's, its snapshot gets the
+   *   zxid that starts this epoch. Later leaders treat that zxid as proof that the epoch began. So the
+   *   learner waits until a quorum has acked NEWLEADER, or until only such learners are missing from that
+   *   quorum.
    */
   #mustDelaySync(learner: LearnerProgress): boolean {
     if (this.#phase === "broadcast") return learner.isApache && this.#options.isUnapplied(learner.zxid);
@@ -615,7 +627,10 @@ export class LeaderProtocol {
     }
   }
 
-  /** Ensures that the next time this server leads, its epoch is higher than `epoch`. */
+  /**
+   * Raises this server's accepted epoch towards `epoch`, so that its next leadership has a higher epoch. One
+   * step is limited: see {@link EpochChoice.epochToAcceptFor}.
+   */
   #skipPastEpoch(epoch: number): void {
     const next = this.#choice.epochToAcceptFor(epoch);
     if (next !== undefined) this.#effects.skipToEpoch(next);

@@ -54,15 +54,15 @@ export interface LearnerIntroduction {
  */
 export interface LeaderProtocolEffects {
   /**
-   * Writes the accepted epoch. Calls `onStaged` when its temporary file is written, and `then` with the time
-   * when it is durable.
+   * Writes the accepted epoch. Calls `onStaged` when its temporary file is written, and calls `then` with the
+   * current time once the epoch is durable.
    */
   acceptEpoch(epoch: number, onStaged: () => void, then: (nowMs: number) => void): void;
   /**
    * Durably records that this server follows no leader below `epoch`, so the next leader's epoch is higher.
    */
   skipToEpoch(epoch: number): void;
-  /** Writes the current epoch, and calls `then` with the time when it is durable. */
+  /** Writes the current epoch, and calls `then` with the current time once the epoch is durable. */
   beginEpoch(epoch: number, then: (nowMs: number) => void): void;
   sendLeaderInfo(learner: LearnerProgress, epoch: number): void;
   /**
@@ -74,7 +74,8 @@ export interface LeaderProtocolEffects {
   establish(epoch: number): void;
   sendUpToDate(learner: LearnerProgress): void;
   /**
-   * Sends PING. A learner that gets none for syncLimit leaves, so those that wait for UPTODATE get it, too.
+   * Sends PING. A learner leaves if it gets no packet for `syncLimit`, so learners that wait for UPTODATE are
+   * pinged, too.
    */
   ping(learner: LearnerProgress): void;
   sendLeaderAck(follower: LearnerProgress, zxid: Zxid): void;

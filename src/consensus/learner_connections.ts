@@ -59,8 +59,8 @@ export class LearnerConnections {
   }
 
   /**
-   * True if it is up to date and was heard within a tick, or as it has promised. It gets a PING every half
-   * tick.
+   * True if the learner is up to date, and was heard from within one tick, or within its heartbeat timeout if
+   * that is shorter. The learner gets a PING every half tick.
    */
   isAlive(learner: LearnerProgress, nowMs: number): boolean {
     return learner.phase === "broadcast" &&
@@ -75,8 +75,8 @@ export class LearnerConnections {
   }
 
   /**
-   * @returns True if the learner may be synchronized now. For a non-member, the next one then has to wait
-   *   half a tick.
+   * @returns True if the learner may be synchronized now. After a non-member gets its turn, the next
+   *   non-member has to wait half a tick.
    */
   tryReserveSyncSlot(learner: LearnerProgress, nowMs: number): boolean {
     if (this.#votes(learner)) return true;

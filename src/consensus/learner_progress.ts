@@ -56,7 +56,7 @@ export class LearnerProgress {
   isMember = false;
   /** Newest zxid in the learner's log when it connected. */
   zxid: Zxid = 0;
-  /** Newest zxid that it had fsynced by then; null if its ACKEPOCH names none. */
+  /** Newest zxid that was durable on the learner when it sent ACKEPOCH; null if that packet names none. */
   durableZxid: Zxid | null = null;
   /** When the learner's last packet arrived, monotonic ms. */
   heardMs: number;
@@ -70,8 +70,8 @@ export class LearnerProgress {
   /** The answer to this PING, or a later one, proves that the learner still follows. */
   #decisivePing = 1;
   /**
-   * It owes acks for the proposals from `#awaited` to `#newest` (SyncLimitCheck); for none if `#awaited`
-   * is 0.
+   * The learner has not yet acked the proposals from `#awaited` to `#newest` (SyncLimitCheck). `#awaited` is
+   * 0 if no ack is outstanding.
    */
   #awaited: Zxid = 0;
   #newest: Zxid = 0;
@@ -134,11 +134,13 @@ export class LearnerProgress {
   }
 
   /**
-   * True if bulk writes have to wait for it. They wait for members only, and not for one that has stopped.
+   * True if bulk writes have to wait for this learner. They wait only for members, and not for a member that
+   * has stopped.
    *
-   * What it has not acked waits on its link or for its disk, and it must synchronize again if either queue
-   * overflows. So writes wait when half is full. During a snapshot that half is granted in step with the
-   * transfer, so that no write waits for all of it.
+   * Unacked proposals are queued on the learner's link or for its disk, and the learner must synchronize
+   * again if either queue overflows. So bulk writes wait once a queue is half full. During a snapshot the
+   * threshold grows with the transfer, from an eighth of the queue to a half, so that no write waits for the
+   * whole snapshot.
    */
   isBacklogFull(nowMs: number, linkBytes: number, queueBytesMax: number): boolean {
     if (!this.isMember) return false;
@@ -167,10 +169,11 @@ export class LearnerProgress {
   }
 
   /**
-   * Does not count its delay for proposals that the leader itself does not have on disk yet.
+   * Excuses the learner's ack lag for proposals that are not yet durable on the leader itself.
    *
    * @param ownZxid The newest proposal on the leader's disk.
-   * @param unchangedMs For how long that has not changed. With more to write, the leader's disk was stalled.
+   * @param unchangedMs How long `ownZxid` has not advanced. If newer proposals were waiting, the leader's
+   *   disk was stalled for that time.
    */
   excuseLagBeyond(ownZxid: Zxid, nowMs: number, unchangedMs: number): void {
     if (this.#awaited > ownZxid) this.#progressMs = nowMs;
@@ -178,8 +181,8 @@ export class LearnerProgress {
   }
 
   /**
-   * The leader did not read for `ms`, or the learner needs that time for its disk: it is not the learner's
-   * silence.
+   * Extends the learner's timeouts by `ms`. Called if the leader was paused for that time, or if the learner
+   * needs that time to write a snapshot.
    */
   extendDeadlines(ms: number): void {
     this.heardMs += ms;

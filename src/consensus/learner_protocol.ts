@@ -21,9 +21,9 @@ export interface LearnerProtocolOptions {
    */
   readonly wantsSnapshot: boolean;
   /**
-   * True if this server's vote said that the leader has all that it acknowledged. Otherwise the ack of a
-   * server that claims to have no data does not count: in truth its data could be newer than the leader's.
-   * Default: `!wantsSnapshot`.
+   * True if this server confirmed, by its vote, that the leader holds every txn that this server may have
+   * acked. If false, its ACKEPOCH does not count: a server that claims to have no data could in truth have
+   * had newer data than the leader. Default: `!wantsSnapshot`.
    */
   readonly hasVouched?: boolean;
   /** This server's data. The leader must have all of its committed txns. Default: accept any leader. */
@@ -39,15 +39,16 @@ export type LeaveCause =
    */
   | "needs snapshot"
   /**
-   * This server has accepted an epoch that never began. The leader steps down once a vote shows that it has
-   * all data of this server.
+   * This server has accepted a later epoch than the leader's, and that epoch never began. An established
+   * leader steps down once this server's vote shows that this server would lose an election against it.
    */
   | "later epoch"
   /** The leader lacks a txn that this server knows was committed. */
   | "other history"
   /**
-   * The leader orders to cut off txns that this server knows were committed. Either it lacks them, or it is
-   * Apache's and has them only in a snapshot: it then does not notice the gap in its log.
+   * The leader orders this server to truncate txns that this server knows were committed. Either the leader
+   * lacks these txns, or it is an Apache leader that holds them only in a snapshot, and does not notice the
+   * gap in its own log.
    */
   | "refused truncation";
 
@@ -72,11 +73,13 @@ export interface ToldData {
 export interface LearnerSyncEffects {
   /** Writes the accepted epoch. @throws {DiskError} */
   acceptEpoch(epoch: number): void;
-  /** @param hasData True to also name the newest fsynced txn, as of the time at which the packet is sent. */
+  /**
+   * @param hasData If true, the packet also carries the newest zxid that is durable when the packet is sent.
+   */
   sendAckEpoch(zxid: Zxid, currentEpoch: number, hasData: boolean): void;
   /**
-   * Cuts off the log after `zxid` and loads the tree again. The host passes on no packet until it has called
-   * `then`, with false if the disk does not have that state.
+   * Truncates the log after `zxid`, and reloads the tree. The host passes on no packet until it has called
+   * `then`. `isCut` is false if the files on disk cannot restore the state at `zxid`.
    */
   truncate(zxid: Zxid, leader: ToldData, then: (isCut: boolean) => void): void;
   /** Empties the tree: the leader sends all txns from the first one on. */
@@ -186,9 +189,12 @@ export class LearnerProtocol {
   #committed = 0;
   /** In broadcast: zxids of the proposals without a COMMIT, oldest first. */
   readonly #outstanding = new Deque<Zxid>(1024);
-  /** Number of those that this server has committed by itself: see leader_acks.ts. */
+  /**
+   * Number of the oldest `#outstanding` proposals that this server has committed by itself: see
+   * leader_acks.ts.
+   */
   #ownCommits = 0;
-  /** The newest txn on this server's disk, and on the leader's by its last LEADERACK. */
+  /** The newest durable zxid on this server, and on the leader according to its last LEADERACK. */
   #durable: Zxid = -1;
   #leaderDurable: Zxid = -1;
 
@@ -235,7 +241,7 @@ export class LearnerProtocol {
     this.#phase = "catchUp";
   }
 
-  /** This server's disk has the txns up to `zxid`, and their ack is sent. */
+  /** The txns up to `zxid` are durable on this server, and their ack has been sent. */
   onAcked(zxid: Zxid): void {
     this.#durable = zxid;
     if (this.#phase === "broadcast") this.#commitOnBothDisks();
@@ -271,9 +277,9 @@ export class LearnerProtocol {
     if (answer === "lacks") return this.#leaveDiverged();
     this.#leader = { data: leaderData, replaces: answer === "replaces" };
     const wantsSnapshot = this.wantsSnapshot;
-    // An observer's accepted epoch counts nowhere, so it accepts one only when it begins. An older accepted
-    // epoch, from Apache's server, is ignored: if that epoch never began, the observer could follow nobody
-    // until there is a later one.
+    // An observer is part of no quorum, so it writes an accepted epoch only when that epoch begins. An
+    // accepted epoch that an Apache server left in the files earlier is ignored: if that epoch never began,
+    // the observer could follow no leader until the ensemble reaches that epoch.
     const oldest = !isObserver ? this.#acceptedEpoch : this.#leader.replaces ? 0 : currentEpoch;
     if (epoch < oldest) {
       if (epoch < currentEpoch && !wantsSnapshot) return this.#leave(describeStaleEpoch(epoch, currentEpoch));
@@ -297,7 +303,8 @@ export class LearnerProtocol {
     this.#phase = "sync";
     // Apache's leader does not count an ack with zxid -1.
     const noZxid = hasVouched ? 0 : -1;
-    // This server's epoch refers to data that it has lost, and may be later than the leader's.
+    // A server that wants a snapshot reports epoch 0. Its current epoch refers to data that it has lost or
+    // will replace, and may be later than the leader's.
     const dataEpoch = wantsSnapshot ? 0 : currentEpoch;
     // A server with an empty disk cannot know which txns it once had, and may have committed.
     const hasData = dataEpoch > 0;
@@ -435,8 +442,8 @@ export class LearnerProtocol {
         new TextDecoder().decode(packet.bytes.subarray(packet.dataStart, packet.dataEnd)),
       );
     }
-    // The epoch must be accepted on disk before the log has txns of it, or the next start would refuse the
-    // log.
+    // The epoch must be accepted on disk before any txn of that epoch is logged, or the next start would
+    // refuse the log.
     if (this.#epoch > this.#acceptedEpoch) this.#acceptEpoch();
     if (this.#isUnlogged) {
       return this.#sync.persistSnapshot(this.#leader, () => {
@@ -550,7 +557,10 @@ export class LearnerProtocol {
     else this.#effects.onCommit(zxid);
   }
 
-  /** A leader sends LEADERACK only to a follower with which it is a quorum. */
+  /**
+   * Commits the proposals that are durable on both this server and the leader. That is safe, since a leader
+   * sends LEADERACK only to a follower with which it forms a quorum.
+   */
   #commitOnBothDisks(): void {
     const upTo = Math.min(this.#durable, this.#leaderDurable);
     while (this.#ownCommits < this.#outstanding.length && this.#outstanding.at(this.#ownCommits)! <= upTo) {

@@ -7,7 +7,7 @@ export interface QuorumCheckHost {
   ping(follower: LearnerProgress): void;
   /** True if the leader and these followers form a quorum. */
   isQuorumWith(followers: Iterable<LearnerProgress>): boolean;
-  /** Those of {@link followers} that are a quorum with the leader alone. */
+  /** The {@link followers} that each form a quorum together with the leader. */
   sufficientFollowers(): readonly LearnerProgress[];
   confirmed(round: number): void;
 }
@@ -36,8 +36,8 @@ export class QuorumCheck {
   }
 
   /**
-   * True if a request of this learner needs no round. The learner evidently followed when it asked, and it is
-   * a quorum with the leader.
+   * True if a request of this learner needs no round. The request itself proves that the learner still
+   * followed when it asked, and the learner and the leader together form a quorum.
    */
   isConfirmedBy(asker: LearnerProgress | undefined): boolean {
     return asker !== undefined && this.#host.sufficientFollowers().includes(asker);
@@ -47,7 +47,7 @@ export class QuorumCheck {
    * Runs `answer` after a round that starts from now on.
    *
    * @param asker The learner that asks: see {@link isConfirmedBy}.
-   * @returns False if too many wait already; then `answer` is dropped.
+   * @returns False if too many answers are waiting already; then `answer` is dropped.
    */
   whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean {
     if (this.isConfirmedBy(asker)) {

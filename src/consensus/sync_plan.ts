@@ -27,8 +27,8 @@ export interface CatchUpLog {
   /** @returns The next entry, valid until the next call; null at the end or after an error. */
   next(): LoggedEntry | null;
   /**
-   * Zxid before the last entry of {@link next}: of another entry, or of the snapshot that fills a hole in the
-   * log. -1 if unknown.
+   * The zxid that precedes the entry last returned by {@link next}. It belongs to the previous entry, or to
+   * the snapshot that fills a hole in the log. -1 if unknown.
    */
   readonly before: Zxid;
   /** True if a read has failed. */
@@ -42,7 +42,7 @@ export interface SyncState {
   readonly learnerZxid: Zxid;
   /** False if the learner must get SNAP instead of TRUNC. */
   readonly canTruncate: boolean;
-  /** The largest txn that the learner reads, in bytes, if the learner has told its limit. */
+  /** The largest txn that the learner reads, in bytes, if the learner has reported its limit. */
   readonly txnBytesMax?: number;
   /** The newest committed zxid. Later txns are not part of the plan. */
   readonly lastCommitted: Zxid;
@@ -59,8 +59,8 @@ export interface SyncState {
  * COMMIT. For SNAP nothing is written.
  *
  * - A learner with txns that this server never had truncates its log to the newest txn that both have. This
- *   server knows that txn if it has a txn from the learner's newest epoch, or has no txn newer than the
- *   learner's. Otherwise the learner gets a snapshot.
+ *   server can identify that common txn if its own log contains a txn of the learner's newest epoch, or
+ *   contains no txn newer than the learner's. Otherwise the learner gets a snapshot.
  * - A zxid with counter 0 (its low 32 bits) marks the start of an epoch, and is not a txn. So a learner at
  *   such a zxid gets no TRUNC, and no TRUNC has such a zxid as its target.
  * - This server's log has a hole wherever this server was once sent a snapshot instead of txns. A learner

@@ -29,8 +29,8 @@ export function nextRound(round: number): number {
 }
 
 /**
- * True if a round is later than another one. Round numbers wrap around, so one that is behind by more than
- * half is later.
+ * True if `round` is later than `than`. Round numbers wrap around at `roundLimit`, so a round that is lower
+ * by more than half of that range counts as later.
  */
 export function isLaterRound(round: number, than: number): boolean {
   const ahead = round - than;
@@ -50,8 +50,8 @@ export const untrustedZxid = -1;
 export const abstainingZxid = -1;
 
 /**
- * True if the sender is not a candidate and votes for nobody yet. One that may be new votes for itself all
- * the same, because Apache's servers ignore zxid -1, and could not elect it.
+ * True if the sender is not a candidate and votes for nobody yet. A server that may be new (empty) abstains
+ * by voting for itself with zxid 0, because Apache's servers ignore zxid -1 and could then not elect it.
  */
 export function abstains(vote: Pick<Notification, "zxid" | "peerEpoch" | "sender">): boolean {
   const { zxid, peerEpoch, sender } = vote;

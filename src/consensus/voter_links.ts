@@ -34,7 +34,7 @@ export class VoterLinks {
   /**
    * @param leader The server that a quorum agrees on.
    * @param others The other voters.
-   * @param hasVoted True for a voter that has nothing more to say.
+   * @param hasVoted True for a voter whose vote is final for this round.
    * @returns How long to wait from the agreement to the result, ms.
    */
   waitMs(leader: ServerId, others: readonly ServerId[], hasVoted: (voter: ServerId) => boolean): number {

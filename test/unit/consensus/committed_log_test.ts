@@ -71,7 +71,7 @@ describe("the committed txns in memory", () => {
     expect([...log.at(0).bytes.subarray(log.at(0).start, log.at(0).end)]).toEqual([3, 3, 3, 3, 3]);
   });
 
-  test("are found by the zxid before them", () => {
+  test("are searched for the first one that is newer than a given zxid", () => {
     const log = new CommittedLog(500, 1e6);
     const zxids = [makeZxid(1, 1), makeZxid(1, 2), makeZxid(3, 1), makeZxid(3, 2)];
     for (const zxid of zxids) append(log, zxid, 1);

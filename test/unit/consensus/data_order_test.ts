@@ -4,7 +4,7 @@ import { dataOf } from "../../kit/replication/histories.ts";
 
 const uncommitted = { committed: 0 };
 
-test("the best data has txns, then is whole, then of the latest epoch, then has the newest txn", () => {
+test("the best data is chosen by these criteria in order: not empty, whole, latest epoch, highest zxid", () => {
   const best = [
     dataOf("1a1", { currentEpoch: 2 }),
     dataOf("1a3", uncommitted),
@@ -22,7 +22,7 @@ test("the best data has txns, then is whole, then of the latest epoch, then has 
   }
 });
 
-test("a later epoch gives way to data with all of its txns and more committed ones, as in an election", () => {
+test("data of a later epoch loses to data that holds all its txns and more committed ones, as in an election", () => {
   const [setBack, whole] = [dataOf("1a3", { currentEpoch: 2 }), dataOf("1a5")];
   expect([chooseBestData([setBack, whole]), chooseBestData([whole, setBack])]).toEqual([whole, whole]);
 });

@@ -30,7 +30,7 @@ const questions: [what: string, own: DataSummary, other: DataSummary, answer: An
   ["another ensemble with the same epochs", dataOf("1a5", knows("0")), dataOf("1x9"), "lacks"],
   ["a new ensemble whose first epoch had no txn", dataOf("1a5"), dataOf("2x9"), "lacks"],
   ["the same epoch after other old files", dataOf("1a5 9c1"), dataOf("1x5 9c2"), "contains"],
-  ["a server that tells no history", dataOf("1a5"), dataOf("3c1", { history: [] }), "contains"],
+  ["a server that sends no history", dataOf("1a5"), dataOf("3c1", { history: [] }), "contains"],
   ["a restore that has replaced these txns", dataOf("1a5"), dataOf("1a5 1001r0:restore:1.2"), "replaces"],
   ["a restore of a backup with these txns", dataOf("1a2"), dataOf("1001r0:restore:1.2 1002s5"), "replaces"],
   ["a restore that has not seen a txn", dataOf("1a6"), dataOf("1a5 1001r0:restore:1.2"), "lacks"],
@@ -73,7 +73,7 @@ test.each(questions)("the answer for %s", (_what, own, other, answer) => {
   expect(compareHistories(own, other)).toBe(answer);
 });
 
-test("the txns that are given up lie between the data of a decision and the newest one here", () => {
+test("the lost txns range from the end of the data that a decision kept to this server's newest txn", () => {
   const range = (after: string, upTo: string) => ({ after: zxidOf(after), upTo: zxidOf(upTo) });
   expect(findLostTxns(dataOf("1a5"), dataOf("1a5 1001r0:restore:1.2"))).toEqual(range("1.2", "1.5"));
   expect(findLostTxns(dataOf("1a5"), dataOf("1a3 2b1"))).toEqual(range("1.3", "1.5"));
@@ -81,7 +81,7 @@ test("the txns that are given up lie between the data of a decision and the newe
   expect(findLostTxns(dataOf("1a5 1001r0:repair:1.5"), dataOf("1a9"))).toBeNull();
 });
 
-test("a history lacks a decision only if the other one has it", () => {
+test("a history lacks a decision only if the other history contains that decision", () => {
   const [old, decided] = [dataOf("1a5 2b1").history, dataOf("1a5 1001r0:restore:1.5").history];
   expect([lacksDecision(old, decided), lacksDecision(decided, decided), lacksDecision(decided, old)]).toEqual(
     [true, false, false],
@@ -92,12 +92,12 @@ describe("a history", () => {
   const begun: HistoryEntry = { epoch: 2, fingerprint: null, follows: zxidOf("1.5") };
   const history = [...dataOf("1a5").history, begun];
 
-  test("tells the newest txn of data at the beginning of an epoch", () => {
+  test("that is cut at the start of an epoch ends with the last txn before that epoch", () => {
     expect(cutHistoryAt(history, zxidOf("2.0"))).toEqual({ history, zxid: zxidOf("1.5") });
     expect(cutHistoryAt(dataOf("1001r0:restore:1.5").history, zxidOf("1001.0")).zxid).toBe(zxidOf("1001.0"));
   });
 
-  test("leaves out epochs that its data has not reached, and those without a txn that it has passed", () => {
+  test("that is cut at a zxid drops later epochs, and earlier epochs without a txn", () => {
     for (const zxid of ["1.7", "3.1"]) {
       expect(cutHistoryAt(history, zxidOf(zxid)).history).toEqual([history[0]]);
     }

@@ -130,7 +130,7 @@ describe("a leader that breaks the protocol", () => {
     ],
   ];
 
-  test("is left at every packet that the phase does not allow", () => {
+  test("is disconnected at any packet that the phase does not allow", () => {
     for (const [after, allowed] of expected.entries()) {
       for (const type of [...Object.values(PacketType), 0, 20, -1]) {
         // A HEARTBEAT may come at any time.
@@ -144,7 +144,7 @@ describe("a leader that breaks the protocol", () => {
     }
   });
 
-  test("is ignored once it is left", () => {
+  test("is ignored once the learner has disconnected", () => {
     const follower = followerAfter(4);
     follower.onPacket(leaderPacket(PacketType.snap, zxid("5.0")));
     follower.take();
@@ -236,7 +236,7 @@ describe("a learner that knows of committed txns", () => {
     return recorded;
   }
 
-  test("leaves a leader that lacks one, before it accepts the epoch", () => {
+  test("leaves a leader that lacks one of these txns, before it accepts the epoch", () => {
     expect(told("1a5", "1a4 2b1", 2).take()).toEqual([
       expect.stringMatching(/^leave: .* up to txn 0x100000005\. .*it stays out$/),
     ]);
@@ -253,7 +253,7 @@ describe("a learner that knows of committed txns", () => {
   });
 
   test.each([PacketType.trunc, PacketType.snap, PacketType.diff])(
-    "refuses packet %d for older data, if the leader tells no history",
+    "refuses packet %d for older data, if the leader sends no history",
     (type) => {
       for (const [last, isDiverged] of [["1.4", true], ["1.5", false]] as const) {
         const recorded = told("1a5", undefined, 2);

@@ -78,11 +78,11 @@ function leaderOf(...disks: Disk[]): ServerId | undefined {
 
 const empty: Disk = { zxid: 0, peerEpoch: 0, sender: { isNew: true, acknowledgedMax: null } };
 
-test("new servers elect the one that has begun an epoch and has no txn yet", () => {
+test("new servers elect a server that has begun an epoch, even if it has logged no txn yet", () => {
   expect(leaderOf(empty, { zxid: 0, peerEpoch: 1 }, empty, empty)).toBe(2);
 });
 
-test("txns that a damaged server alone can have had do not keep the others from a leader, unless a quorum can have had them", () => {
+test("txns that a damaged server may have acked block an election only if a quorum may have acked them", () => {
   const whole: Disk = { zxid: committed, peerEpoch: 1 };
   const damaged: Disk = {
     zxid: untrustedZxid,
