@@ -3,8 +3,8 @@ import type { ClientHub } from "../serving/client_hub.ts";
 type ApplySlicesHost = Pick<ClientHub, "mustStopApplying" | "turn" | "watches">;
 
 /**
- * Work done between two looks at the clock: bytes of txns, {@link txnWork} for each, and that again for each
- * watch event.
+ * Units of work between two reads of the clock. A txn costs its size in bytes, plus {@link txnWork}, plus
+ * another {@link txnWork} for each watch event that it triggers.
  */
 const workPerClockRead = 64 * 1024;
 const txnWork = 256;

@@ -13,8 +13,8 @@ interface Packet {
 }
 
 /**
- * Bytes that may arrive while a token is made. Behind the last one the other side may go on with a
- * notification.
+ * Limit of the bytes that may arrive while this side makes a token. The peer may send an election
+ * notification right behind its last login packet.
  */
 const earlyBytesMax = 2 * limits.electionMessageBytesMax;
 
@@ -156,8 +156,8 @@ export interface IncomingLoginEnd extends LoginEnd {
 }
 
 /**
- * A server that logs in sends its first packet at once. If nothing has arrived after this time, ms, it does
- * not log in.
+ * A server that logs in sends its first packet at once. If nothing has arrived after this many ms, the peer
+ * is assumed not to log in.
  */
 const silenceMs = 250;
 

@@ -65,8 +65,8 @@ export class MembershipTracker {
    */
   #remembered: Membership | null = null;
   /**
-   * This server's last entry as a member, or its first one to come. It keeps these addresses while it is not
-   * a member.
+   * This server's latest entry in a committed membership or, if it has had none yet, its entry in the
+   * proposed one. The server keeps using these addresses while it is not a member.
    */
   #ownLast: EnsembleMember | undefined;
 
@@ -107,8 +107,8 @@ export class MembershipTracker {
   }
 
   /**
-   * Of the committed membership, and of the last seen one during a reconfiguration. A leader needs a quorum
-   * of each.
+   * The quorum of the committed membership and, during a reconfiguration, the quorum of the last seen
+   * membership. A leader needs both.
    */
   get quorums(): Quorum[] {
     const committed = makeQuorum(this.#committed);
@@ -156,13 +156,16 @@ export class MembershipTracker {
   }
 
   /**
-   * Takes the newest membership from the data. The files may not have it yet.
+   * Adopts the membership in the loaded tree as the last seen one, if it is newer than the membership in the
+   * configuration files.
    *
-   * It counts at once, unless an operator wrote the servers into zoo.cfg. Then the data may be from another
-   * ensemble, whose servers cannot be reached. In that case it counts only once another server sends an older
-   * membership: that server has not heard of the newer one, so its quorum may be too small.
+   * The membership takes effect at once, unless an operator wrote the servers into zoo.cfg. Then the data may
+   * be from another ensemble, whose servers cannot be reached. In that case the membership takes effect only
+   * once another server sends an older one: that server has not heard of the newer membership, so its quorum
+   * may be too small.
    *
-   * It blocks, as the server is starting. After a disk error the membership counts until the next start.
+   * The write to disk blocks, since the server is still starting. If the write fails, the membership stays in
+   * effect in memory until the next start.
    */
   remember(membership: Membership, isSetByOperator: boolean): void {
     if (!this.isChangeable || membership.version <= this.#lastSeen.version) return;
@@ -180,8 +183,8 @@ export class MembershipTracker {
    * the next snapshot has it too.
    *
    * @param isServing While clients can read the tree, it must not show a membership that may never be
-   *   committed. A server that cannot write a proposed one to its files stops serving, and then the tree
-   *   contains the txns of its log.
+   *   committed. A server that cannot write a proposed membership to its configuration files stops serving.
+   *   Its tree then contains all txns of its log, and shows the proposed membership.
    */
   visibleMembership(isServing: boolean): Membership {
     return this.#remembered ?? (isServing || this.#isLastSeenKept ? this.#committed : this.#lastSeen);
@@ -201,9 +204,9 @@ export class MembershipTracker {
   }
 
   /**
-   * Takes the leader's membership as the last seen one, durably before the next epoch. A proposed one that
-   * the leader does not know was never committed, and is forgotten together with its txn.
-   * (QuorumPeer.setLastSeenQuorumVerifier)
+   * Adopts the leader's membership as the last seen one, and makes it durable before the next epoch is
+   * written. A proposed membership that the leader does not know was never committed, so it is discarded
+   * together with its txn. (QuorumPeer.setLastSeenQuorumVerifier)
    */
   adopt(membership: Membership): void {
     const { version } = membership;
@@ -250,10 +253,10 @@ export class MembershipTracker {
   }
 
   /**
-   * Reads another server's text. Where this server's own line has no address that others can connect to, it
-   * takes over the one by which the other server knows it.
+   * Parses a membership that another server sent. If this server's own line has a wildcard address, to which
+   * others cannot connect, this server adopts the address that the other server lists for it.
    *
-   * @returns Null, with a log line, when the text is no membership.
+   * @returns Null, with a log line, if the text is not a valid membership.
    */
   read(text: string, from: ServerId): Membership | null {
     try {

@@ -181,7 +181,7 @@ export class PeerLogins implements Network {
   }
 
   /**
-   * Connects and logs in. The limit holds for both together.
+   * Connects and logs in. `timeoutMs` covers both steps together.
    *
    * @param greet Sends what precedes the login. It returns false if it has closed the connection instead.
    */
@@ -243,8 +243,8 @@ export class PeerLogins implements Network {
   }
 
   /**
-   * Everybody has a ticket in a realm. A server is who has a member's host in its principal
-   * (SaslQuorumServerCallbackHandler).
+   * Any user of the realm can get a ticket. So a peer is accepted as a server only if its principal names the
+   * host of a member (SaslQuorumServerCallbackHandler).
    */
   #makeKerberosJudge(context: GssContext): LoginJudge {
     const server = new GssapiServer(context);

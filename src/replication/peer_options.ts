@@ -40,8 +40,8 @@ export interface PeerOptions extends RoleOptions {
   readonly initLimitTicks: number;
   readonly syncLimitTicks: number;
   /**
-   * A leader makes txns of requests with it, once it is established. A learner tries out writes that its
-   * leader does not know.
+   * Creates a `Preparation`. An established leader uses one to turn requests into txns. A learner uses one to
+   * translate the writes that its leader does not support (`TranslatedWrites`).
    */
   makePreparation(lastZxid: Zxid): Preparation;
 }

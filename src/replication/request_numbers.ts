@@ -9,15 +9,15 @@ const isForwarded = 1 << 31;
 /**
  * The request numbers under which a server forwards its clients' writes to the leader.
  *
- * A txn names its request by session and number (`cxid`), and by that a learner finds the client that waits
- * for it. The client's own number (`xid`) will not do: some clients, kazoo among them, count from 1 again
- * after each reconnect. A write of the lost connection, still on its way, would then answer another one of
- * the new connection. So each forwarded write gets a number that no other write in flight has, whichever
- * server it goes through. The leader copies it into the txn, and the reply carries the client's own again.
- * Apache's servers take any number.
+ * A txn identifies its request by session id and request number (`cxid`). A learner uses both to find the
+ * client that waits for the txn. The client's own number (`xid`) is not unique enough: some clients, kazoo
+ * among them, count from 1 again after each reconnect. The txn of a write from the lost connection could then
+ * be mistaken for the answer to a write of the new connection. So each forwarded write gets a number that no
+ * other write in flight has, whichever server it goes through. The leader copies that number into the txn,
+ * and the reply to the client carries the client's `xid` again. Apache's servers accept any number.
  *
- * Bits, from the highest: 1 always set, 8 of the server's id, 6 of the process (`--workers`), 17 that count
- * and run over.
+ * Layout, from the highest bit: 1 bit that is always set, 8 bits of the server's id, 6 bits of the process
+ * index (`--workers`), and a 17-bit counter that wraps around.
  */
 export class RequestNumbers {
   readonly #prefix: number;

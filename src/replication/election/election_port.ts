@@ -104,8 +104,9 @@ export class ElectionPort {
   }
 
   /**
-   * Sends a message now, or connects first. Only the newest waits. Until {@link stopRetries} it is sent
-   * again over each new connection, because the old one may have broken before it arrived.
+   * Sends a message now, or connects first. Only the newest unsent message is kept. Until
+   * {@link stopRetries}, that message is sent again over each new connection, because the old connection may
+   * have broken before the message arrived.
    */
   send(to: ServerId, body: Uint8Array): void {
     const peer = this.#getOrAddPeer(to);
@@ -120,7 +121,7 @@ export class ElectionPort {
     } else this.#maybeConnect(peer);
   }
 
-  /** Connects to those of `sids` that are not connected, with retries until {@link stopRetries}. */
+  /** Connects to each server in `sids` that is not connected, with retries until {@link stopRetries}. */
   connect(sids: readonly ServerId[]): void {
     if (this.#closed) return;
     const before = this.#retried;
@@ -174,8 +175,8 @@ export class ElectionPort {
       return incoming;
     }
     this.#incoming.add(incoming);
-    // A real server sends its handshake at once. So the oldest connection goes: silent ones must not keep
-    // others out.
+    // A real server sends its handshake at once. So above the limit the oldest connection is closed: silent
+    // connections must not keep real servers out.
     if (this.#incoming.size > limits.electionGreetingsMax) {
       const [oldest] = this.#incoming;
       oldest.drop();
@@ -359,8 +360,8 @@ export class ElectionPort {
         reason,
       },
     );
-    // This server tried although there is a connection: the other side had asked for a new one, so it takes
-    // this one for broken.
+    // Drop the existing connection, if any. Either it has fallen silent, or the peer asked for a new one,
+    // which means that the peer considers it broken.
     peer.link?.drop();
     peer.link = null;
     this.#onDown(peer);

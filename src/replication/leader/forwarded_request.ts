@@ -28,8 +28,8 @@ export interface ForwardedRequest {
   readonly op: WriteOp | null;
   readonly authIds: readonly AuthId[];
   /**
-   * Stands at the operation's body. It reads from the packet, so it is valid until the next packet is
-   * handled.
+   * A reader positioned at the operation's body. It reads from the packet, so it is valid until the next
+   * packet is handled.
    */
   readonly body: JuteReader;
 }
@@ -78,8 +78,9 @@ export function checkSession(
   if (session?.closing === true || !isSessionId(sessionId)) return ErrorCode.sessionExpired;
   if (op === closeSession) return session === null ? ErrorCode.sessionExpired : ErrorCode.ok;
   if (session === null) {
-    // It may be a local session of the learner, which then vouches for it; of this server's own ids the
-    // leader knows more. Ephemerals would outlive such a session (LeaderSessionTracker.checkSession).
+    // The session may be a local session of the learner, and the leader then trusts the learner's check. That
+    // does not apply to an id that this server issued, since the leader would know that session. A local
+    // session may not create ephemerals, which would outlive it (LeaderSessionTracker.checkSession).
     const isFromHere = BigInt.asUintN(8, sessionId >> 56n) === BigInt(serverId & 0xff);
     const isAllowed = localSessions && mayBeLocal && !isFromHere && !needsGlobalSession(op, body);
     return isAllowed ? ErrorCode.ok : ErrorCode.sessionExpired;

@@ -93,7 +93,7 @@ export class LeaderFollowers {
     this.#resume = null;
   }
 
-  /** True if all proposals that were sent are applied, and `follower` has them. */
+  /** True if all proposals that were sent are applied, and `follower` has acked them. */
   isDrained(follower: ServerId | null): boolean {
     const { role } = this.#options;
     const hasAll = ({ progress: { serverId }, syncedUpTo }: LearnerLink) =>
@@ -117,7 +117,10 @@ export class LeaderFollowers {
     return [...this.#options.learners()].filter((learner) => learner.has(LearnerFeature.handOver));
   }
 
-  /** @returns The followers that are up to date and vote; with `feature`, only those that have it. */
+  /**
+   * @returns The followers that are up to date and vote; with `feature`, only the followers that support that
+   *   `LearnerFeature`.
+   */
   #listSyncedVoters(feature: number | null): LearnerLink[] {
     return [...this.#options.learners()].filter((learner) => {
       const { phase, isObserver, serverId } = learner.progress;

@@ -46,16 +46,16 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   readonly #protocol: LeaderProtocol;
   readonly #learners = new Map<LinkId, LearnerLink>();
   /**
-   * Votes of servers that look for a leader and propose themselves: they tell how new the data of these
-   * servers are.
+   * The votes of LOOKING servers that propose themselves. Each vote shows the epoch and zxid of its sender's
+   * data.
    */
   readonly #ownVotes = new Map<ServerId, Vote>();
   /** Newest zxid in the log when this leadership began. */
   readonly #lastZxid: Zxid;
   readonly #beganMs: number;
   /**
-   * Servers whose last connection ended before they had this leader's data. They may try every second, so
-   * later ones are not logged.
+   * Servers whose last connection ended before they were synchronized. They may retry every second, so their
+   * later attempts are logged only at debug level.
    */
   readonly #refused = new Set<ServerId>();
   /** The time after which followers may leave unless they get another heartbeat, in monotonic ms. */
@@ -152,8 +152,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   /**
-   * A voter looks for a leader instead of following this one. It may be in a later round of the election,
-   * which it cannot leave by itself while no quorum names this leader. So a leader without followers steps
+   * Called when a voter is LOOKING instead of following this leader. The voter may be in a later election
+   * round, and cannot join this leader while no quorum names this leader. So a leader without followers steps
    * down after a while (`leader.maxTimeToWaitForEpoch`, which is off in Apache).
    */
   onPeerLooking(server: ServerId, vote: Vote): void {
@@ -196,8 +196,9 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   /**
-   * The followers may have another leader by now. A txn that is proposed then would have to be cut off the
-   * log, which costs this server its clients.
+   * If this leader was silent for longer than its heartbeat timeout, holds back new proposals until a quorum
+   * confirms that it still leads. The followers may have elected another leader by now. A txn logged here
+   * would then have to be truncated, and a truncation disconnects this server's clients.
    */
   confirmAfterPause(): void {
     if (this.#options.clock.monotonicMs() <= this.#heartbeatExpiresMs) return;
@@ -230,8 +231,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     const { tree } = database;
     assert(this.hasEnded, "the rest of the log is applied only after leadership has ended");
     this.role?.finish(database);
-    // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
-    // votes with its log.
+    // A zxid with counter 0 marks the beginning of an epoch, and is not a txn. The log does not contain that
+    // zxid, and this server's vote must carry the newest zxid of its log.
     if (counterOf(tree.lastProcessedZxid) === 0 && epochOf(tree.lastProcessedZxid) === this.epoch) {
       tree.lastProcessedZxid = this.#lastZxid;
     }
@@ -424,7 +425,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
   }
 
   /**
-   * @returns True if the server would lose an election: it is not a candidate, or this leader has its txns.
+   * @returns True if the server would lose an election: it is not a candidate, or its epoch and zxid are no
+   *   newer than this leader's.
    */
   #isBehind(server: ServerId): boolean {
     const vote = this.#ownVotes.get(server);

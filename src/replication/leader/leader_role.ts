@@ -44,8 +44,8 @@ type WriteState =
    */
   | "rollingBack"
   /**
-   * The disk refused txns that followers may have. Only the next leader can decide about those, so this
-   * leadership ends. New writes stay pending for the next leader, and acks are ignored.
+   * The disk refused txns that followers may have. Only the next leader can decide whether these txns commit,
+   * so this leadership ends. New writes stay pending for the next leader, and acks are ignored.
    */
   | "steppingDown";
 
@@ -56,10 +56,10 @@ type WriteState =
  *
  * 1. {@link submit}: the request becomes a txn, a {@link Proposal}.
  * 2. `#sendBatch`: the proposal goes to the log and to the followers.
- * 3. {@link onDurable}, {@link onLearnerAck}: a disk has it.
- * 4. {@link commit}: a quorum of disks has it; the learners are told at once.
- * 5. `#apply`: the tree shows it and the client is answered: `applied <= committed`. The leader's own disk
- *    need not be in that quorum.
+ * 3. {@link onDurable}, {@link onLearnerAck}: the txn is durable on the leader, or on a follower.
+ * 4. {@link commit}: the txn is durable on a quorum. The commit is sent to the learners at once.
+ * 5. `#apply`: the txn is applied to the tree, and the client is answered: `applied <= committed`. The
+ *    leader's own disk need not be in that quorum.
  *
  * The write path is in one of three states ({@link WriteState}):
  *
@@ -69,7 +69,8 @@ type WriteState =
  * | rollingBack | `#onAllApplied`: all older txns are applied  | proposing              |
  * | proposing   | {@link onRefused} at a leader of an ensemble | steppingDown, for good |
  *
- * A leadership that ends for another reason, such as the end of its zxids, keeps its state.
+ * If the leadership ends for another reason, for example because the epoch has no zxids left, the state does
+ * not change.
  *
  * Bound: limits.proposalsOutstandingMax.
  */
@@ -95,8 +96,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   );
   readonly #moves = new PendingMoves();
   /**
-   * Clients of a standalone server that reconnect while a txn of their session is in flight. They wait for
-   * it, or a read could miss an earlier write of its session. An ensemble waits for the mark of the move.
+   * Clients of a standalone server that reconnect while a txn of their session is in flight. They wait until
+   * that txn is applied, or a read could miss an earlier write of the same session. In an ensemble, such a
+   * client waits for its move mark instead.
    */
   readonly #reconnects = new Deque<{ readonly zxid: Zxid; answer(): void }>();
   #isApplying = false;
@@ -276,9 +278,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * A leader that was replaced, and does not know it yet, may lack sessions that the new one has. So
-   * "expired" is answered only after a quorum has confirmed that it still follows. (Apache's leader answers
-   * at once.)
+   * A leader that was replaced, and does not know it yet, may lack sessions that the new leader has created.
+   * So "expired" is answered only after a quorum has confirmed that it still follows. (Apache's leader
+   * answers at once.)
    */
   revalidate(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void {
     const { hub, learners } = this.#options;
@@ -341,8 +343,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * Learners may have told their clients of txns that this server has yet to apply, or even to commit: a sync
-   * waits for them.
+   * A sync waits for every txn that a learner's clients may already have seen. This server may not have
+   * applied such a txn yet, or even committed it (see consensus/leader_acks.ts).
    */
   sync(claimant: SyncClaimant, request: ClientRequest): void {
     const { learners } = this.#options;
@@ -439,9 +441,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * The disk did not take `firstZxid` and what follows. On a standalone server those writes never happened:
-   * they are answered with an error, and the server goes on. With followers, which may have logged them, only
-   * the next leader can decide about them.
+   * The disk refused txn `firstZxid` and all later ones. On a standalone server these writes never happened:
+   * they are answered with an error, and the server continues. In an ensemble the followers may have logged
+   * them, so this leader steps down, and the next leader decides whether they commit.
    */
   onRefused(firstZxid: Zxid, error: DiskError): void {
     const { commits, logger, learners } = this.#options;
@@ -470,8 +472,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * Ends this leadership, once the log is at rest. The tree takes all that the log has, committed or not, as
-   * after a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
+   * Ends this leadership, once the log is idle. Applies every logged txn to the tree, committed or not, as a
+   * restart would. The next leader decides whether the uncommitted txns are kept or truncated
+   * (ZKDatabase.fastForwardDataBase).
    */
   finish(database: Pick<Database, "cacheCommittedTxn" | "snapshots">): void {
     assert(!this.#isApplying, "leadership never ends while a txn is being applied");

@@ -22,7 +22,7 @@ export interface Broadcast {
   onProposed(proposal: Proposal): void;
   /** Called after proposals were sent or acked. Bulk writes may then have to wait, or may resume. */
   checkBacklog(): void;
-  /** Tells every learner that a quorum has this txn. */
+  /** Tells every learner that this txn is committed. */
   onCommitted(proposal: Proposal): void;
 }
 
@@ -33,15 +33,16 @@ export interface Learners {
   readonly committedLog: CommittedLog;
   /** No follower has committed a later txn by itself. */
   readonly highestTold: Zxid;
-  /** The leader's own disk has the txns up to `zxid`, which is not committed yet. */
+  /** The txns up to `zxid` are durable on the leader. `zxid` is not committed yet. */
   onDurable(zxid: Zxid): void;
   /** See `QuorumCheck.isConfirmedBy`. */
   isConfirmedBy(asker: LearnerProgress | undefined): boolean;
   /**
-   * Runs `answer` once a quorum has confirmed that it still follows: then nobody else led when this was
-   * called. Never runs it if no quorum confirms.
+   * Runs `answer` once a quorum has confirmed that it still follows this leader. That proves that there was
+   * no newer leader at the time of this call. Never runs `answer` if no quorum confirms.
    *
-   * @param asker The learner that asks. Then nobody else led when it sent its question.
+   * @param asker The learner whose request is being answered. If given, the proof may hold only for the time
+   *   at which that learner sent its request.
    * @returns False if too many answers wait already; then `answer` is dropped.
    */
   whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean;

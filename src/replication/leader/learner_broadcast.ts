@@ -18,8 +18,8 @@ const recheckMs = 20;
  * Sends a leader's txns to its learners. A follower gets the proposal, then COMMIT. An observer has no part
  * in the commit: it gets the whole txn once it is committed, as INFORM.
  *
- * While a follower lacks too much (`FollowerBacklog`), all servers hold the bulk writes of their clients back
- * (`BulkWrites`).
+ * While a follower has too many unacked bytes (`FollowerBacklog`), all servers hold the bulk writes of their
+ * clients back (`BulkWrites`).
  */
 export class LearnerBroadcast implements Broadcast {
   readonly #options: LeaderPeerOptions;
@@ -139,7 +139,8 @@ export class LearnerBroadcast implements Broadcast {
   }
 
   /**
-   * A learner that gets a txn that it cannot read disconnects, and would get it again after each restart.
+   * Limits new txns to the types and sizes that every learner can read. A learner disconnects when it cannot
+   * read a txn, and would be sent the same txn again after each restart.
    */
   #limitTxns(): void {
     const preparation = this.#preparation;

@@ -19,7 +19,8 @@ import type { LeaderPeer } from "./leader_peer.ts";
 import type { LeaderPeerOptions } from "./leader_peer_options.ts";
 
 /**
- * The leader's end of a learner's connection: decodes its packets, and closes it at one that is out of place.
+ * The leader's end of a learner's connection: decodes the learner's packets, and closes the connection if a
+ * packet is not allowed in the current phase.
  */
 export class LearnerLink implements QuorumLinkEffects {
   readonly link: QuorumLink;
@@ -36,8 +37,8 @@ export class LearnerLink implements QuorumLinkEffects {
   /** When the learner was sent UPTODATE, in monotonic ms. */
   upToDateMs = Infinity;
   /**
-   * The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one
-   * counts.
+   * The highest zxid acked in the current socket read; -1 for none. An ack covers all earlier proposals, so
+   * only the highest one is processed.
    */
   #ackedUpTo: Zxid = -1;
   readonly #options: LeaderPeerOptions;
@@ -59,8 +60,8 @@ export class LearnerLink implements QuorumLinkEffects {
   }
 
   /**
-   * Owns the sessions of the learner's clients. It outlasts this link, as the learner may come back with its
-   * clients.
+   * The owner recorded for the sessions of the learner's clients. It is the server id, if the learner has
+   * one, and not this link: the learner may reconnect and still hold its clients.
    */
   get sessionOwner(): LearnerId {
     return this.progress.serverId >= 0 ? this.progress.serverId : this;

@@ -79,7 +79,8 @@ export class LearnerRequests {
 
   /**
    * An Apache follower that serves observers (`observerMasterPort`) matches answers to requests by their
-   * order. So an answer waits for all earlier ones. Its session may end meanwhile.
+   * order. So an answer waits for all earlier ones. The session may end during that wait, so it is checked
+   * again when the answer is sent.
    */
   #answerInOrder({ link, revalidations }: LearnerLink, id: SessionId): Answer {
     const own = { id, isValid: null as boolean | null };
@@ -148,7 +149,8 @@ export class LearnerRequests {
 
   /** A sync is answered after all txns that were proposed before it. */
   #onSync({ link, progress }: LearnerLink, { lastProposed, lastCommitted }: LeaderRole): void {
-    // Such a follower can commit these txns by itself, so it waits for them there.
+    // This follower can commit txns by itself. So answer at once with the newest proposal, and let the
+    // follower wait for that txn.
     if (progress.takesLeaderAcks && this.#learners.isConfirmedBy(progress)) {
       return link.send(PacketType.sync, lastProposed, null);
     }

@@ -15,8 +15,8 @@ const znodeBytes = 76;
 
 /**
  * Brings a learner to the leader's state: sends a snapshot (SNAP), or the txns that the learner lacks (DIFF),
- * or has it cut off txns that were never committed (TRUNC); then all proposals that are not applied yet, then
- * NEWLEADER. What is proposed from now on must follow on the same link.
+ * or orders it to truncate txns that were never committed (TRUNC). Then sends all proposals that are not
+ * applied yet, and then NEWLEADER. Every later proposal must follow on the same link.
  *
  * @param role Null while no quorum follows yet: then nothing is proposed.
  * @param onProgress Another piece of a snapshot, or of many txns, was sent.
@@ -32,7 +32,7 @@ export function sendMissingTxns(
   const state: SyncState = {
     learnerZxid: progress.zxid,
     canTruncate: !progress.isApache,
-    // An Apache learner tells no limit. If its limit is too low, it cannot read a snapshot either.
+    // An Apache learner does not report its limit. If its limit is too low, it cannot read a snapshot either.
     txnBytesMax: progress.isApache ? undefined : link.peerFieldBytesMax,
     lastCommitted: role?.lastCommitted ?? database.tree.lastProcessedZxid,
     committedLog: database.committedLog,
@@ -61,8 +61,9 @@ export function sendMissingTxns(
     sentUpTo = isAhead ? Math.max(cursor.zxid, newLeaderZxid) : cursor.zxid;
     role?.onLearnerResynced(progress.serverId, sentUpTo);
     link.send(PacketType.snap, sentUpTo, null);
-    // A snapshot shows some txns that are applied while it is sent. All of them must arrive before NEWLEADER,
-    // or the learner would serve a state that never was. So NEWLEADER is sent when the snapshot has been.
+    // The snapshot is fuzzy: it includes some of the txns that are applied while it is sent. All of these
+    // txns must arrive before NEWLEADER, or the learner would serve a state that never existed. So NEWLEADER
+    // is sent only after the last piece of the snapshot.
     link.sendTree(cursor, {
       onPiece(bytes) {
         progress.snapshotFraction = Math.min(progress.snapshotFraction + bytes / snapshotBytes(), 1);

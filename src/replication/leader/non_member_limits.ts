@@ -10,8 +10,8 @@ const overheadBytes = 512;
 /**
  * Bounds the memory for requests of learners that are not in the membership: anybody can connect as one. When
  * their pending requests take more than limits.nonMemberRequestBytesMax together, the leader stops reading
- * from those that send more, until half of it is free again. Members are always read, because their acks are
- * what commits the pending requests.
+ * from each non-member that sends another request, until the total is down to half of that limit. Members are
+ * always read, because their acks are what commits the pending requests.
  */
 export class NonMemberLimits {
   /** Pending writes, by the zxid of their txn. */
@@ -71,8 +71,8 @@ export class NonMemberLimits {
 }
 
 /**
- * Bounds the memory for what non-members have yet to receive: `bytesMax` together. Over
- * it, those with the most are disconnected.
+ * Limits the unsent bytes of all non-members together to `bytesMax`. Above that limit, the non-members with
+ * the most unsent bytes are disconnected.
  */
 export function dropSlowNonMembers(learners: Iterable<LearnerLink>, bytesMax: number): void {
   const slow = [...learners].filter(({ progress, link }) => !progress.isMember && link.waitingBytes > 0);

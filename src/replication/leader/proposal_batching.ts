@@ -128,8 +128,9 @@ export class ProposalBatching {
   }
 
   /**
-   * Half an fsync, and more with many writes, as the last client of a batch is answered after all others. On
-   * a slow disk at most one fsync: a longer wait would cost more than it saves. Without fsyncs nothing waits.
+   * The time after a commit within which a session's next write counts as prompt, in ms. It is half an fsync,
+   * and more with many concurrent writes, since the last client of a batch is answered after all others. On a
+   * slow disk it is at most one fsync: a longer wait would cost more than it saves. Without fsyncs it is 0.
    */
   get #promptMs(): number {
     const fsyncMs = this.#fsyncMs;

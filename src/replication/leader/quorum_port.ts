@@ -92,8 +92,8 @@ export class QuorumPort {
     const fate = this.#options.onLearner(link);
     if (fate === "taken") return;
     if (fate === "refused") {
-      // A leader tries this port before a hand-over, and sends nothing. A reset would look like a failure to
-      // it.
+      // Do not close the connection yet. Before a hand-over, the leader probes this port without sending
+      // anything, and would treat a reset as a failed probe.
       link.packetBytesMax = limits.learnerGreetingBytesMax;
       link.setOwner({ onPacket: () => link.close(notLeading), onLinkClosed: () => this.#early.delete(link) });
     }

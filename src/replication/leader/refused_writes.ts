@@ -9,7 +9,7 @@ import { Proposal } from "../proposal.ts";
 type RefusedWritesHost = Pick<ClientHub, "clients" | "tree" | "workers">;
 
 /**
- * Writes that a standalone server's disk did not take: their clients get an error. They wait until all older
+ * Writes that a standalone server's disk refused: their clients get an error. They wait until all older
  * writes are applied, because replies leave in the order of the requests.
  */
 export class RefusedWrites {

@@ -1,8 +1,8 @@
 /**
  * Brings the tree and the disk of a follower or observer to its leader's state, and acks that.
  *
- * The state says how the tree and the disk differ. The connection may end in any state, and the server must
- * then vote with exactly what its disk has:
+ * The state says how the tree and the disk differ. The connection may end in any state, and the server's next
+ * vote must then describe exactly the data on its disk:
  *
  * | state      | the tree and the disk                | next state | if the connection ends here |
  * | ---------- | ------------------------------------ | ---------- | --------------------------- |
@@ -10,7 +10,7 @@
  * | logging    | DIFF: the log is ahead of the tree   | equal      | apply what the log has      |
  * | truncating | TRUNC: the disk loses txns first     | equal      | load the tree again         |
  * | receiving  | SNAP: only the tree is the leader's  | replacing  | load the tree again         |
- * | replacing  | SNAP: the disk takes that tree       | equal      | load the tree again         |
+ * | replacing  | SNAP: that tree is written to disk   | equal      | load the tree again         |
  * | serving    | are changed by the role              | none       | the role applies the log    |
  *
  * From "equal", the leader's packet leads to "logging", "truncating", "receiving" or "serving".
@@ -110,7 +110,7 @@ export class FollowerSync implements LearnerSyncEffects {
     return this.#state.name;
   }
 
-  /** True from a SNAP until the disk has the leader's tree. */
+  /** True from a SNAP until the leader's tree is durable on this server. */
   get takesSnapshot(): boolean {
     return this.#state.name === "receiving" || this.#state.name === "replacing";
   }
@@ -156,8 +156,8 @@ export class FollowerSync implements LearnerSyncEffects {
     const syncTime = isObserver ? metrics.observerSyncTime : metrics.followerSyncTime;
     syncTime.record(clock.monotonicMs() - this.#beganMs);
     this.#enter({ name: "serving", zxidBefore: tree.lastProcessedZxid });
-    // The leader's clients have seen the zxid with which its epoch begins. A server that is behind it would
-    // refuse them.
+    // Clients of the leader may have seen the zxid with which its epoch begins. This server would refuse such
+    // clients if its own zxid were lower.
     tree.lastProcessedZxid = Math.max(tree.lastProcessedZxid, makeZxid(epoch, 0));
   }
 
@@ -176,8 +176,8 @@ export class FollowerSync implements LearnerSyncEffects {
     }
     this.#applyLogged();
     role?.finish();
-    // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
-    // votes with its log.
+    // A zxid with counter 0 marks the beginning of an epoch, and is not a txn. The log does not contain that
+    // zxid, and this server's vote must carry the newest zxid of its log.
     if (state.name === "serving" && counterOf(database.tree.lastProcessedZxid) === 0) {
       database.tree.lastProcessedZxid = state.zxidBefore;
     }
@@ -219,8 +219,9 @@ export class FollowerSync implements LearnerSyncEffects {
   }
 
   /**
-   * Calls `run` when the disk has all that it was given. Zoon's leaders count no ack of an observer, so that
-   * need not wait. Apache's go by the server's id, and may take it for a voter.
+   * Calls `run` once all earlier writes are durable. Exception: a Zoon leader never counts an observer's ack,
+   * so an observer of a Zoon leader does not wait for the fsync. An Apache leader looks up the server's id in
+   * its own configuration, and may count the ack as a voter's.
    */
   #afterDisk(run: () => void): void {
     const { isObserver, database: { log }, clock } = this.#options;

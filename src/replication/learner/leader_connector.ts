@@ -62,8 +62,9 @@ export class LeaderConnector {
   }
 
   /**
-   * The connection has closed before the leader answered. A proxy, such as Docker's, does that where the
-   * leader would refuse the connection. A new election would not help: this server would again be too early.
+   * Called when the connection closes before the leader has answered. A proxy, such as Docker's, accepts and
+   * then closes a connection while the leader's port is not open yet. A new election would not help: this
+   * server would again connect too early.
    *
    * @returns False if the leader's port should be open by now. Otherwise this counts as a refused attempt.
    */

@@ -201,8 +201,9 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
   }
 
   /**
-   * Acks the epoch and NEWLEADER without waiting for the disk. The leader must have its quorum already: then
-   * it counts neither ack. Acks of proposals still wait, and the log writes those after the epoch.
+   * Acks the epoch and NEWLEADER without waiting for the disk. The leader must already be established,
+   * because it then counts neither ack. Acks of proposals still wait for the disk, and the log writes the
+   * proposals only after the epoch.
    */
   joinWithoutDisk(): void {
     if (!this.#protocol.wantsSnapshot) this.#sync.stopWaitingForDisk();
@@ -286,7 +287,10 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     }
   }
 
-  /** Apache sends its configuration in NEWLEADER from 3.5 on. A worker is told by its main process. */
+  /**
+   * Apache sends its configuration in NEWLEADER from 3.5 on. A worker learns the leader's version from a
+   * feature bit that its main process sends.
+   */
   #isOfApache34(newLeader: QuorumPacket): boolean {
     const { leaderInfo } = this.#link!;
     return leaderInfo === null ? newLeader.dataLength <= 0 : leaderHasFeature(leaderInfo, "followsApache34");

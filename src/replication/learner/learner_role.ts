@@ -70,10 +70,11 @@ const writesSince35: readonly number[] = [OpCode.createContainer, OpCode.createT
  * A follower's client sends a write:
  *
  * 1. {@link submit}: the request goes to the leader, under a number of its own ({@link RequestNumbers}).
- * 2. {@link onProposal}: the leader made a txn of it, which goes to the log here.
- * 3. {@link onDurable}: the disk has the txn, and the leader gets the ack.
- * 4. {@link onCommit}: a quorum of disks has it, by the leader's COMMIT or by its LEADERACK and step 3.
- * 5. {@link TxnDelivery}: the tree shows it. The number in the txn tells which client is answered.
+ * 2. {@link onProposal}: the leader has proposed the request as a txn, which this server appends to its log.
+ * 3. {@link onDurable}: the txn is durable on this server, which acks it.
+ * 4. {@link onCommit}: the txn is durable on a quorum. The leader's COMMIT shows that, and so does its
+ *    LEADERACK together with step 3.
+ * 5. {@link TxnDelivery}: the txn is applied to the tree. Its request number identifies the write to answer.
  *
  * `applied <= committed` and `acked <= durable`. Step 5 does not wait for step 3, so a slow disk here delays
  * no client. An observer gets txns when they are committed ({@link onInform}).
@@ -257,9 +258,10 @@ export class LearnerRole implements Role {
 
   /**
    * Tells the leader that a large packet is arriving, so that it can tell a slow link from a server that has
-   * stopped. Not while an ack waits for the disk: a disk that hangs must not look like progress.
+   * stopped. Sends nothing while an ack waits for the disk: a disk that hangs must not look like progress.
    *
-   * @param epochZxid Counter 0 of the epoch. Leaders of every kind take that for no txn.
+   * @param epochZxid The epoch's zxid with counter 0. Neither Zoon's nor Apache's leaders count an ack of
+   *   that zxid as the ack of a txn.
    */
   onPartOfPacket(epochZxid: Zxid): void {
     const { nowMs } = this.#options.hub.turn;
@@ -297,8 +299,8 @@ export class LearnerRole implements Role {
   }
 
   /**
-   * The leader says whether a client may continue its session. A committed mark of that move must not
-   * close the new connection.
+   * Handles the leader's answer to REVALIDATE, once all txns committed so far are applied. Otherwise the move
+   * mark of this same reconnect, if already committed, could be applied later and close the new connection.
    */
   onRevalidated(id: SessionId, isValid: boolean, moveZxid?: Zxid): void {
     this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid, moveZxid));
@@ -323,8 +325,9 @@ export class LearnerRole implements Role {
   }
 
   /**
-   * Ends this role, once the log is at rest. The tree takes all that the log has, committed or not, as after
-   * a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
+   * Ends this role, once the log is idle. Applies every logged txn to the tree, committed or not, as a
+   * restart would. The next leader decides whether the uncommitted txns are kept or truncated
+   * (ZKDatabase.fastForwardDataBase).
    */
   finish(): void {
     assert(!this.#hasEnded && !this.#isApplying, "a role ends only once, and between two txns");

@@ -16,8 +16,8 @@ interface Revalidation {
 }
 
 /**
- * What a follower or observer and its leader tell each other of sessions (LearnerSessionTracker). Only the
- * leader knows which sessions live, and only the servers of the clients know which of them are active.
+ * The messages about sessions between a learner and its leader (LearnerSessionTracker). Only the leader knows
+ * which sessions are open, and only a client's own server knows whether that client is active.
  */
 export class LearnerSessions {
   readonly #host: LearnerSessionsHost;
@@ -59,9 +59,9 @@ export class LearnerSessions {
 
   /**
    * True while the leader has yet to answer whether a client may continue this session. No write of the
-   * session may be forwarded then. The question may arrive late, when the client has gone on at another
-   * server. The leader would take the writes behind the question, and they would take effect after later
-   * ones.
+   * session may be forwarded then. The REVALIDATE may reach the leader late, when the client has already
+   * moved on to another server. The leader would give the session back to this server, and accept the writes
+   * that follow the REVALIDATE. These writes would then take effect after the client's later writes.
    */
   isRevalidating(id: SessionId): boolean {
     return this.#revalidating.size > 0 && this.#revalidating.has(id);
@@ -70,8 +70,8 @@ export class LearnerSessions {
   /**
    * REVALIDATE: the leader's answer. It names only the session, and answers can overtake each other: "valid"
    * may wait for a commit, and "expired" does not. An expired session never becomes valid again. So "valid"
-   * belongs to the oldest client that waits, and "expired" holds for the newest. Otherwise a client that
-   * asked after the expiry would get the session back, with a new lease.
+   * is passed to the oldest waiting client, and "expired" to the newest. Otherwise a client that asked after
+   * the expiry would get the session back, with a new lease.
    *
    * @param moveZxid See `Session.moveZxid`.
    */
@@ -94,8 +94,8 @@ export class LearnerSessions {
   }
 
   /**
-   * PING: the answer lists the sessions whose clients were heard since the last one, which keeps them from
-   * expiring.
+   * Answers a PING with the sessions whose clients were active since the previous PING. That keeps these
+   * sessions from expiring.
    */
   onPing(zxid: Zxid): void {
     const { clients, turn } = this.#host;
@@ -116,9 +116,10 @@ export class LearnerSessions {
 }
 
 /**
- * The leader, or a main process with workers, got a PING or a RENEW: the sessions in it count as heard.
+ * The leader, or a main process with workers, got a PING or a RENEW: the sessions in that packet count as
+ * active.
  *
- * @returns Those of them that are known here.
+ * @returns The sessions in the packet that this server knows.
  * @throws {JuteError}
  */
 export function onActiveSessions(packet: QuorumPacket, { clients, turn }: LearnerSessionsHost): Session[] {

@@ -38,17 +38,18 @@ interface Waiting {
 }
 
 /**
- * Writes of ClickHouse Keeper at a learner whose leader does not know them. Apache's leader would never
- * answer an unknown request. So such a write is translated:
+ * Handles ClickHouse Keeper's writes at a learner whose leader does not support them. Apache's leader would
+ * never answer an unknown request. So such a write is translated:
  *
- * 1. `sync`: the tree here shows all that was committed when the write came.
- * 2. {@link PlainMulti} finds out what there is to do. If there is nothing, or the write fails, the client is
- *    answered now.
+ * 1. `sync`: this server applies every txn that was committed when the write arrived.
+ * 2. {@link PlainMulti} translates the write into a multi of plain ZooKeeper operations. If that multi is
+ *    empty, or the write fails, the client is answered now.
  * 3. The leader gets the plain multi.
- * 4. If that fails, another client has changed something since the sync. Then all begins again, at most
+ * 4. If the multi fails, another client has changed the znodes since the sync. Then the steps repeat, at most
  *    {@link roundsMax} times.
  *
- * Later writes of the same client wait here until then, as the leader would do them first.
+ * Later writes of the same client wait here until the translated write is answered. Otherwise they could
+ * overtake it at the leader.
  */
 export class TranslatedWrites {
   readonly #host: TranslatedWritesHost;
@@ -62,9 +63,10 @@ export class TranslatedWrites {
   }
 
   /**
-   * Takes a client's write, if it has to be translated or to wait.
+   * Intercepts a client's write if it must be translated, or must wait behind a translated write.
    *
-   * @returns Null if it does not take the write; 0; or an error to answer at once.
+   * @returns Null if the caller should forward the write as usual, 0 if the write was queued here, or an
+   *   error to answer at once.
    * @throws {JuteError} If a multi cannot be decoded.
    */
   interceptWrite(
@@ -75,8 +77,9 @@ export class TranslatedWrites {
   ): ErrorCode | null {
     const line = this.#isUsed ? this.#lines.get(connection) : undefined;
     const types = listOpCodes(op, body);
-    // No request of ZooKeeper tells a znode from another one that was created in its place. The error ends
-    // the connection, so that the client finds out again what it may send.
+    // checkStat cannot be translated: no ZooKeeper request can distinguish a znode from one that was deleted
+    // and created again. The error closes the connection, so that the client checks again which features it
+    // may use.
     if (types.includes(OpCode.checkStat)) return ErrorCode.unimplemented;
     const isTranslated = types.some(isKeeperWrite);
     if (line === undefined && !isTranslated) return null;
@@ -100,7 +103,7 @@ export class TranslatedWrites {
   /**
    * The txn of a translated write was applied.
    *
-   * @param error The leader refused all of it.
+   * @param error Not 0 if the leader refused the multi as a whole.
    * @param results The results of the plain multi.
    */
   onApplied(connection: Connection, zxid: Zxid, error: ErrorCode, results: JuteWriter): void {

@@ -75,8 +75,8 @@ export class TxnDelivery {
 }
 
 /**
- * @returns The write that a connection waits for, if it was forwarded under that number. All such numbers are
- *   negative.
+ * @returns The connection's oldest pending write, if it was forwarded under the request number `cxid`.
+ *   Request numbers of forwarded writes are always negative.
  */
 function findForwardedWrite(connection: Connection, cxid: number): ClientRequest | null {
   const oldest = connection.requests.oldestWrite;

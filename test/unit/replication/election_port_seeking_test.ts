@@ -187,7 +187,7 @@ describe("while a leader is looked for", () => {
     expect(taken.length).toBe(1);
   });
 
-  test("only those that are looked for are dialled", async () => {
+  test("only the servers passed to connect() are dialled", async () => {
     const five = await openStation(world, 5);
     five.port.connect([1, 2]);
     five.port.connect([2]);
@@ -197,7 +197,7 @@ describe("while a leader is looked for", () => {
     expect(new Set(world.network.dials.slice(before))).toEqual(new Set(["host2:3002"]));
   });
 
-  test("names are asked for anew at each dial", async () => {
+  test("host names are resolved again at each dial", async () => {
     const two = await openStation(world, 2);
     two.port.connect([1]);
     await world.pass(0);
@@ -215,7 +215,7 @@ describe("while a leader is looked for", () => {
     expect(two.seen()).toEqual(["up 1"]);
   });
 
-  test("a server that cannot be reached, or has no address yet, is one line until it is reached", async () => {
+  test("a server that cannot be reached, or has no address yet, is logged once until it is reached", async () => {
     const two = await openStation(world, 2);
     world.network.unresolved.add("host1");
     two.port.connect([1]);
@@ -232,7 +232,7 @@ describe("while a leader is looked for", () => {
     expect(two.warnings()).toEqual([...told, told[0]]);
   });
 
-  test("each new reason for a failed dial is one more line", async () => {
+  test("each new reason for a failed dial is logged once", async () => {
     const two = await openStation(world, 2);
     let dials = 0;
     const reasons = () => ["ECONNREFUSED", "a wrong certificate", `no answer within ${dials} ms`];
@@ -311,7 +311,7 @@ describe("listening", () => {
     expect(station.warnings()).toEqual(["Cannot open the election port"]);
   });
 
-  test("fails after the attempts allowed, and says what for and why", async () => {
+  test("fails after the allowed attempts, and names the port's purpose and the cause", async () => {
     const station = new Station(world, 1);
     world.network.busy.add(portOf(1));
     const listening = station.port.listen([{ host: "host1", port: portOf(1) }]);
@@ -323,7 +323,7 @@ describe("listening", () => {
     );
   });
 
-  test("is tried for ever while its own name has no address, since a new name may have none yet", async () => {
+  test("is retried without limit while this server's host name does not resolve, as a new name may not yet", async () => {
     const station = new Station(world, 1);
     world.network.unresolved.add("host1");
     const listening = station.port.listen([{ host: "host1", port: portOf(1) }]);

@@ -127,7 +127,7 @@ describe("messages", () => {
     expect(one.seen()).toEqual(["up 2", "up 2"]);
   });
 
-  test("of an election that is over are not", async () => {
+  test("of an election that has ended are not sent again", async () => {
     const one = await openStation(world, 1);
     await world.raw(portOf(1), handshake(2));
     one.port.send(2, bytes("a"));
@@ -152,7 +152,7 @@ describe("messages", () => {
     expect(two.hex).toEndWith("0000000165");
   });
 
-  test("to a server of no configuration go nowhere", async () => {
+  test("to a server that no configuration lists are dropped", async () => {
     const one = await openStation(world, 1);
     one.port.send(99, bytes("a"));
     await world.pass(5000);
@@ -201,7 +201,7 @@ describe("the handshake", () => {
     expect(one.seen()).toEqual(["down 2"]);
   });
 
-  test("is taken in all its forms", async () => {
+  test("is accepted in all its formats", async () => {
     const one = await openStation(world, 1);
     await world.raw(portOf(1), handshake(2));
     await world.raw(portOf(1), encodeHandshake(3, [{ host: "a", port: 1 }, { host: "b", port: 2 }]));
@@ -209,7 +209,7 @@ describe("the handshake", () => {
     expect(one.seen()).toEqual(["up 2", "up 3", "up 4"]);
   });
 
-  test("of a smaller id is answered by dialling back, where it says it is, even if it is of no configuration", async () => {
+  test("of a smaller id is answered by dialling its reported address, even if no configuration lists it", async () => {
     const six = await openStation(world, 6);
     const taken = await world.takes(777);
     const raw = await world.raw(portOf(6), handshake(0, { host: "elsewhere", port: 777 }));
@@ -231,7 +231,7 @@ describe("the handshake", () => {
     expect(two.seen()).toEqual(["up 1"]);
   });
 
-  test("of an observer that gives no id gets it a number of its own", async () => {
+  test("of an observer without an id gets that observer a unique negative id", async () => {
     const two = await openStation(world, 2);
     await world.takes(777);
     const anonymous = handshake(0, { host: "elsewhere", port: 777 });
@@ -242,7 +242,7 @@ describe("the handshake", () => {
     expect(two.seen()).toEqual(["up -1", "up -2"]);
   });
 
-  test("of a smaller id that has a link replaces it: it would not dial if the link were good", async () => {
+  test("of a smaller id replaces the existing link: the peer would not dial if that link worked", async () => {
     const two = await openStation(world, 2);
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
@@ -345,7 +345,7 @@ describe("invalid input closes one connection", () => {
     expect(raws[1].closed).toBe(true);
   });
 
-  test("when a server of no configuration sends a message as long as only others may", async () => {
+  test("when a non-member sends a message above the size limit for non-members", async () => {
     const one = await openStation(world, 1);
     const raw = await world.raw(portOf(1), handshake(99));
     raw.socket.write(
@@ -360,7 +360,7 @@ describe("invalid input closes one connection", () => {
   });
 });
 
-test("servers of no configuration are known as long as they are connected, and not more of them than allowed", async () => {
+test("non-members are tracked only while they are connected, and only up to a limit", async () => {
   const one = await openStation(world, 1);
   const raws: Raw[] = [];
   const comeAndStay = async (from: ServerId, count: number) => {

@@ -31,7 +31,7 @@ test.each(
 });
 
 test.each([["setData", setData], ["closeSession", closeSession], ["getData", null]] as const)(
-  "only a write is taken as a learner's operation: %s",
+  "only a write is accepted as a learner's operation: %s",
   (name, op) => {
     const writer = new JuteWriter();
     for (const field of [0, 1, 1, OpCode[name]]) writer.int(field);

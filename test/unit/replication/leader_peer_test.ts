@@ -104,7 +104,7 @@ class RawLearner {
   }
 }
 
-test("the name of a port probe is not read as features: the first answer is the one that it awaits", async () => {
+test("the name of a port probe is not read as feature bits, so the first answer is LEADERINFO", async () => {
   const { group } = await ensemble();
   const probe = await new RawLearner(group).connect();
   await probe.send((out) => out.raw(portProbes.quorum.encodeRequest()));
@@ -226,7 +226,7 @@ describe("a txn that is proposed but not committed when the leadership ends", ()
     expect([follower.has("/c"), follower.state]).toEqual([true, leader.state]);
   });
 
-  test("is cut off from logs if the next leader does not have it", async () => {
+  test("is truncated from the logs if the next leader lacks it", async () => {
     const { group, leader, follower } = await ensemble();
     leader.write("/a");
     await group.settle();
@@ -842,7 +842,7 @@ describe("a request of a learner", () => {
     expect(learner.received()).toEqual(["COMMIT 10.1", "SYNC 0.0"]);
   });
 
-  test("for a sync is answered at once, with the last proposal, if the learner takes LEADERACK", async () => {
+  test("for a sync is answered at once, with the last proposal, if the learner supports LEADERACK", async () => {
     const { group, leader, follower } = await ensemble();
     const learner = await new RawLearner(group).connect();
     learner.features = LearnerFeature.leaderAcks;
@@ -1131,7 +1131,7 @@ describe("a leader's disk", () => {
     server.disk.fault = (call) => call.operation !== "read" && call.path.includes(path) ? "ENOSPC" : null;
   };
 
-  test("that does not take the accepted epoch ends the leadership before a learner hears of that epoch", async () => {
+  test("that fails to write the accepted epoch ends the leadership before a learner hears of that epoch", async () => {
     for (const path of ["acceptedEpoch", "currentEpoch"]) {
       const group = new PeerGroup();
       const leader = group.server(1);

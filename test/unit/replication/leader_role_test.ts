@@ -37,7 +37,7 @@ function lead() {
 const takeAnswers = (client: BenchClient) => client.take().map(({ xid, error }) => [xid, error]);
 
 describe("a client that reconnects", () => {
-  test("goes on before the mark of its move is committed", () => {
+  test("resumes its session before its move mark is committed", () => {
     expect(lead().reconnect().takeFrames()).toHaveLength(1);
   });
 
@@ -155,7 +155,7 @@ test("a sync waits for txns that are committed and not applied yet", () => {
   expect(takeAnswers(reader)).toEqual([[1, 0], [2, 0]]);
 });
 
-test("the end of a leadership stops a snapshot only if the tree takes txns that may be truncated", () => {
+test("the end of a leadership stops a snapshot only if it applies txns that may be truncated", () => {
   for (const isCommitted of [false, true]) {
     const { bench, client, commit } = lead();
     client.request(1, OpCode.create, createBody("/a"));

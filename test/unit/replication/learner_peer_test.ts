@@ -72,7 +72,7 @@ describe("a follower", () => {
     expect(peer.hold).toEqual({ reason: "the last leader was Apache's" });
   });
 
-  test("with txns that were never committed cuts them off, on its disk, too (TRUNC)", async () => {
+  test("with txns that were never committed truncates them, on its disk, too (TRUNC)", async () => {
     const { group, leader, third } = await forked();
     expect(third.has("/lost")).toBe(true);
     third.follow(2);
@@ -83,7 +83,7 @@ describe("a follower", () => {
     expect(again.has("/lost")).toBe(false);
   });
 
-  test("that cannot cut them off connects again for a snapshot", async () => {
+  test("that cannot truncate its log reconnects for a snapshot", async () => {
     const { group, leader, third } = await forked();
     // It was sent a snapshot of that state, say: it has no older one.
     runNow(third.disk, third.core.database.snapshots.takeAtOnce());
@@ -136,7 +136,7 @@ describe("a follower's disk", () => {
     expect(third.state).toBe(leader.state);
   });
 
-  test("that does not take the accepted epoch disconnects it before the epoch is acked", async () => {
+  test("that fails to write the accepted epoch disconnects the follower before the epoch is acked", async () => {
     const { group, third } = await ensemble();
     third.disk.fault = ({ path }) => path.includes("acceptedEpoch") ? "EIO" : null;
     third.follow(1);
@@ -145,7 +145,7 @@ describe("a follower's disk", () => {
     expect([third.takeSent(), third.core.database.acceptedEpoch]).toEqual([[], 9]);
   });
 
-  test("that refuses a txn of the last role disconnects it before it claims that txn", async () => {
+  test("that refuses a txn of the previous role disconnects the follower before it reports that txn", async () => {
     const { group, leader, third } = await ensemble();
     third.follow(1);
     await group.settle();
@@ -269,7 +269,7 @@ describe("a leader that cannot be reached", () => {
 });
 
 describe("a leader that is silent", () => {
-  test("after LEADERINFO does not count as one that sends its data", async () => {
+  test("after LEADERINFO is no longer reported as sending its data", async () => {
     const { group, third } = await ensemble();
     const peer = third.follow(1);
     expect(peer.isReceiving).toBe(false);

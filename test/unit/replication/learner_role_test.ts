@@ -87,7 +87,7 @@ describe("a client's write at a follower", () => {
     expect([reply.xid, show(reply.zxid), reply.error, reply.body.string()]).toEqual([7, "5.1", 0, "/mine"]);
   });
 
-  test("is not answered by txns of other sessions, nor by those of its session's earlier connections", () => {
+  test("is not answered by txns of other sessions, nor by txns of its session's earlier connections", () => {
     const desk = new LearnerDesk();
     let client = desk.client(session);
     client.request(7, OpCode.create, createBody("/before"));

@@ -113,7 +113,7 @@ describe("a session at a follower", () => {
     expect(bench.follower.sessions.size).toBe(0);
   });
 
-  test("writes nothing on its old connection once a new one has asked for it, even if that one has left", () => {
+  test("accepts no write on its old connection once a new connection asks to resume it, even if that one closes", () => {
     for (const isAnswered of [false, true]) {
       const bench = new LearnerBench();
       const { client: old, id } = connect(bench);

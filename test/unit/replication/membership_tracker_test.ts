@@ -77,7 +77,7 @@ const v2 = makeZxid(2, 5);
 const v3 = makeZxid(3, 1);
 
 describe("a membership tracker", () => {
-  test("tells the others the address by which they know this server, where its own list has none", () => {
+  test("advertises the address that other servers list for this server, if its own line has a wildcard", () => {
     const disk = diskWith();
     disk.put(
       zooCfg,
@@ -96,7 +96,7 @@ describe("a membership tracker", () => {
     expect([tracker.isChanging, tracker.listensOnAllAddresses]).toEqual([false, true]);
   });
 
-  test("counts by both memberships from a proposal to its commit, and by the new one then", () => {
+  test("needs both quorums from a proposal to its commit, and only the new quorum afterwards", () => {
     const tracker = trackerOn(diskWith());
     expect([tracker.isChanging, versions(tracker)]).toEqual([false, [0, 0]]);
     tracker.propose(membership(v2, [1, 4, 5]));
@@ -110,7 +110,7 @@ describe("a membership tracker", () => {
     expect(tracker.find(2)).toBeUndefined();
   });
 
-  test("goes by versions: what is older, or the same again, changes nothing", () => {
+  test("ignores a membership with an older or the same version", () => {
     const tracker = trackerOn(diskWith());
     tracker.commit(membership(v2, [1, 2, 3, 4]));
     for (const version of [0, v1, v2]) {
@@ -153,7 +153,7 @@ describe("a membership tracker", () => {
     expect(versions(tracker)).toEqual([v1, v3 + 1]);
   });
 
-  test("counts what its data says beside the files, which may be behind", () => {
+  test("adopts a newer membership from the data as the last seen one, since the files may be behind", () => {
     const disk = diskWith();
     const tracker = trackerOn(disk);
     tracker.commit(membership(v1, [1, 2, 3]));
@@ -164,7 +164,7 @@ describe("a membership tracker", () => {
     expect(versions(tracker)).toEqual([v1, v2]);
   });
 
-  test("takes an operator's list before what the data says, until a peer tells of one older than that", () => {
+  test("prefers an operator's list to the data's membership, until a peer sends one older than the data's", () => {
     const disk = diskWith();
     const tracker = trackerOn(disk);
     tracker.remember(membership(v2, [2, 3]), true);
@@ -180,7 +180,7 @@ describe("a membership tracker", () => {
     expect(versions(trackerOn(disk))).toEqual([v1, v2]);
   });
 
-  test("forgets what the data says when a peer or a leader knows better", () => {
+  test("forgets the data's membership when a peer sends one at least as new, or a leader sends its own", () => {
     for (const newer of [v2, v3]) {
       const told = trackerOn(diskWith());
       told.remember(membership(v2, [2, 3]), true);
@@ -194,7 +194,7 @@ describe("a membership tracker", () => {
     expect([versions(led), led.visibleMembership(false).version]).toEqual([[v1, v1], v1]);
   });
 
-  test("counts what the data says even if the disk does not take it", () => {
+  test("keeps the data's membership in effect even if it cannot be written to disk", () => {
     const disk = diskWith();
     const tracker = trackerOn(disk);
     tracker.remember(membership(v2, [2, 3]), true);
@@ -203,7 +203,7 @@ describe("a membership tracker", () => {
     expect(versions(tracker)).toEqual([v1, v2]);
   });
 
-  test("shows a proposal that the disk does not take, so that the data says it, until its end is decided", () => {
+  test("shows an unwritable proposal in the tree while not serving, until it is written or resolved", () => {
     const disk = diskWith();
     let refusals = 0;
     const tracker = trackerOn(disk, () => refusals++);
@@ -228,7 +228,7 @@ describe("a membership tracker", () => {
     expect(refusals).toBe(3);
   });
 
-  test("lets those lead that the committed membership lets", () => {
+  test("lets only voters of the committed membership lead", () => {
     const tracker = trackerOn(diskWith());
     const leading = () => [1, 2, 4].map((id) => tracker.mayLead(id));
     tracker.propose(membership(v1, [2, 3, 4], [1]));
@@ -237,7 +237,7 @@ describe("a membership tracker", () => {
     expect(leading()).toEqual([false, true, true]);
   });
 
-  test("says what this server is by the committed membership", () => {
+  test("derives from the committed membership whether this server votes or observes", () => {
     const tracker = trackerOn(diskWith());
     expect(tracker.toElectionMembership()).toMatchObject({ self: 1, selfVotes: true, selfObserves: false });
     expect(tracker.toElectionMembership().weightOf(1)).toBe(1);
@@ -300,7 +300,7 @@ describe("a membership tracker", () => {
 });
 
 describe("what the next start knows", () => {
-  test("is what was proposed, or committed, once that is told", () => {
+  test("is every proposed or committed membership that the tracker was given", () => {
     const disk = diskWith();
     const first = trackerOn(disk);
     // The first leader's epoch gives the membership of the zoo.cfg a version, and a file of its own.
@@ -367,7 +367,7 @@ describe("a txn", () => {
       version: -1,
     });
 
-  test("of a reconfiguration brings a membership, others none", () => {
+  test("yields a membership only if it is a reconfiguration", () => {
     const tracker = trackerOn(diskWith());
     const proposed = membership(v2, [1, 2, 7]);
     expect(tracker.readProposedMembership(reconfig(formatMembership(proposed)), 2)).toEqual(proposed);
@@ -375,7 +375,7 @@ describe("a txn", () => {
     expect(tracker.readProposedMembership(entry(create("/zookeeper/config")), 2)).toBeNull();
   });
 
-  test("whose text is none is told of, and brings nothing", () => {
+  test("with an invalid membership text is logged, and yields no membership", () => {
     const tracker = trackerOn(diskWith());
     logger.lines.length = 0;
     expect(tracker.readProposedMembership(reconfig("server.1=nonsense\nversion=1"), 2)).toBeNull();

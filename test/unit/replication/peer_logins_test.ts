@@ -190,7 +190,7 @@ describe("on the quorum port", () => {
     ]);
   });
 
-  test("by Kerberos, a server is who has a member's host in its principal", async () => {
+  test("by Kerberos, a peer is accepted only if its principal names a member's host", async () => {
     const ticket = { principal: "zkquorum/zk2@R", keyTab: "/k" };
     const kerberos = {
       ...secured,
@@ -332,7 +332,7 @@ describe("on the quorum port", () => {
     expect(await open(secured).withLogins.resolve!("zk1")).toEqual(["10.0.0.1"]);
   });
 
-  test("no login follows a greeting that gives the connection up", async () => {
+  test("no login follows a greeting that closes the connection", async () => {
     const raws = await world.takes(2888);
     const dialled = logins(secured).network.dial(
       "leader",
@@ -345,7 +345,7 @@ describe("on the quorum port", () => {
     expect([Bun.peek.status(dialled), raws[0].hex]).toEqual(["fulfilled", ""]);
   });
 
-  test("a probe of the port, which ends without a word, is no failed login", async () => {
+  test("a port probe, which closes without sending anything, is not a failed login", async () => {
     const server = logins(secured);
     await server.network.listen("", 2888, (socket) => new Raw(socket));
     (await world.raw(2888, new Uint8Array(0))).socket.destroy();

@@ -76,7 +76,7 @@ describe("learners that connect before their server knows that it leads", () => 
     }
   });
 
-  test("give way in the order of their age, silent ones first", async () => {
+  test("are closed oldest first when there are too many, silent ones before others", async () => {
     const doorway = await new Doorway().open();
     const all = await doorway.fill(limits.earlyLearnersMax, (index) => index < 4 ? 1000 + index : undefined);
     await doorway.connect();

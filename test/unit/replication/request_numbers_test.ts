@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { moveMarkCxid } from "../../../src/protocol/session_move.ts";
 import { RequestNumbers } from "../../../src/replication/request_numbers.ts";
 
-test("no two processes forward under the same numbers, nor under one that a client counts with", () => {
+test("request numbers differ between processes, and never equal a client's xid", () => {
   const makers = [[1, 0], [2, 0], [255, 0], [1, 1], [1, 63], [2, 63]].map(([server, process]) =>
     new RequestNumbers(server, process, 1_700_000_000_000)
   );
@@ -19,7 +19,7 @@ test("the counter wraps around within a process's own range", () => {
   expect(given.has(new RequestNumbers(1, 6, 0).next())).toBe(false);
 });
 
-test("no number is that of the mark of a move", () => {
+test("no request number equals the cxid of a move mark", () => {
   const numbers = new RequestNumbers(255, 63, 0);
   expect(Array.from({ length: 2 ** 17 }, () => numbers.next())).not.toContain(moveMarkCxid);
 });

@@ -56,7 +56,7 @@ function outcomeOf(client: BenchClient, code: number): unknown {
 }
 
 describe("a write of Keeper at a follower of an older leader", () => {
-  test("does the same as at a leader that knows it, and the leader gets only requests of ZooKeeper", () => {
+  test("has the same effect as at a leader that supports it, and the leader gets only ZooKeeper requests", () => {
     for (let seed = 1; seed <= countCases(20); seed++) {
       const random = seededRandom(seed);
       const old = new OldLeaderBench();
@@ -124,7 +124,7 @@ describe("a write of Keeper at a follower of an older leader", () => {
     expect(pathsIn(old.follower.tree)).toEqual(["/a"]);
   });
 
-  test("in a multi with nothing to do notices that there is something by the time it reaches the leader", () => {
+  test("that is a no-op inside a multi notices if its znode changes before the multi reaches the leader", () => {
     const created: Request = [OpCode.create, createBody("/a")];
     const deleted: Request = [OpCode.delete, pathAndVersion("/a")];
     const { nodeExists } = ErrorCode;
