@@ -7,7 +7,7 @@ import { makeScriptSuite, runSuites, type Suite } from "../test/kit/runner/suite
 export function listChecks(): Suite[] {
   return [
     { name: "format", command: [bin("deno"), "fmt", "--check"] },
-    makeScriptSuite("lint", "scripts/lint.ts"),
+    { name: "lint", command: [process.execPath, "lint", "--format", "unix"] },
     makeTypeCheck("types", "."),
     // The console's page runs in a browser.
     makeTypeCheck("web", "cli/console/web"),
@@ -16,7 +16,7 @@ export function listChecks(): Suite[] {
     makeScriptSuite("layers", "scripts/layers.ts"),
     makeScriptSuite("tags", "scripts/doc_tags.ts"),
     // The client must load in Deno, too, which is stricter about type imports.
-    { name: "deno", command: [bin("deno"), "check", "--quiet", ...entryPoints, "scripts/lint_plugin.ts"] },
+    { name: "deno", command: [bin("deno"), "check", "--quiet", ...entryPoints] },
   ];
 }
 
@@ -29,7 +29,7 @@ function makeTypeCheck(name: string, project: string): Suite {
 const help = `Usage: npm run check [-- NAME…]
 
   format      deno fmt. "npm run fmt" repairs the format
-  lint        deno lint, on the files that have changed since they passed
+  lint        bun lint, by the rules in bunfig.toml. It also finds import cycles
   types       tsc
   web         tsc, for the console's page
   mutations   the bugs of test/mutations/ still fit the sources

@@ -3,8 +3,9 @@
  * Checks rules that keep the state machines pure and the files readable one by one:
  * - Imports point to a lower layer or stay in their folder. So there is no cycle between folders.
  * - A command imports nothing from another command: what two of them need lies in a module below them.
- * - There is no import cycle between files. Within a folder, `import type` may form one.
  * - No layer below src/io/ imports modules of the runtime. scripts/lint_plugin.ts checks the globals.
+ *
+ * The lint finds import cycles within a folder. It allows those that `import type` forms.
  */
 import { execFileSync } from "node:child_process";
 import { mkdtempDisposableSync, readdirSync, writeFileSync } from "node:fs";
@@ -92,8 +93,6 @@ export interface Import {
    */
   readonly target: string | undefined;
   readonly line: number;
-  /** True for `import type`, which loads nothing at run time. */
-  readonly isTypeOnly: boolean;
 }
 
 /** Files by their path from the repository root → their imports. */
@@ -103,7 +102,6 @@ export type Imports = ReadonlyMap<string, readonly Import[]>;
 export function checkImports(imports: Imports): Violation[] {
   const found: Violation[] = [];
   for (const [file, its] of imports) {
-    if (file.startsWith("test/")) continue;
     const folder = folderOf(file);
     if (folder === undefined || !(folder in layers)) {
       const message = `${folder ?? "src"}/ has no layer; known: ${Object.keys(layers).join(" ")}`;
@@ -119,7 +117,7 @@ export function checkImports(imports: Imports): Violation[] {
       if (message !== undefined) found.push({ file, line, message });
     }
   }
-  return [...found, ...checkCycles(imports)];
+  return found;
 }
 
 function checkRelative(
@@ -156,57 +154,6 @@ function checkCommandImport(file: string, target: string): string | undefined {
   return `cli/${from} imports cli/${to}: move what both need into a module of cli/lib/ below them`;
 }
 
-/**
- * Reports each group of files that import each other in a cycle, at its first file. `import type` does not
- * count here: the layers keep its cycles within a folder.
- */
-function checkCycles(imports: Imports): Violation[] {
-  const between = new Map(
-    [...imports].map(([file, its]) => [
-      file,
-      its.flatMap(({ target, line, isTypeOnly }) =>
-        !isTypeOnly && target !== undefined && imports.has(target) ? [{ target, line }] : []
-      ),
-    ]),
-  );
-  return groupsInCycles(between).map((group) => {
-    const [file] = group.sort();
-    const { line } = between.get(file)!.find(({ target }) => group.includes(target))!;
-    const message = `imports itself by way of ${group.slice(1).join(", ") || "nothing"}: ` +
-      "move what both need into the file that uses it, or below both";
-    return { file, line, message };
-  });
-}
-
-/** Strongly connected components with more than one file, or with a file that imports itself (Tarjan). */
-function groupsInCycles(imports: ReadonlyMap<string, readonly { readonly target: string }[]>): string[][] {
-  const groups: string[][] = [];
-  const order = new Map<string, number>();
-  const lowest = new Map<string, number>();
-  const stack: string[] = [];
-  const visit = (file: string): number => {
-    const index = order.size;
-    order.set(file, index);
-    lowest.set(file, index);
-    stack.push(file);
-    for (const { target } of imports.get(file)!) {
-      const reached = order.has(target)
-        ? (stack.includes(target) ? order.get(target)! : Infinity)
-        : visit(target);
-      lowest.set(file, Math.min(lowest.get(file)!, reached));
-    }
-    if (lowest.get(file) === index) {
-      const group = stack.splice(stack.indexOf(file));
-      const importsItself = imports.get(file)!.some(({ target }) => target === file);
-      if (group.length > 1 || importsItself) groups.push(group);
-      return Infinity;
-    }
-    return lowest.get(file)!;
-  };
-  for (const file of imports.keys()) if (!order.has(file)) visit(file);
-  return groups;
-}
-
 /** What `deno info --json` prints. */
 interface ModuleGraph {
   readonly modules: readonly {
@@ -224,9 +171,9 @@ interface ResolvedImport {
   readonly span: { readonly start: { readonly line: number } };
 }
 
-/** Reads the imports of all files that have a layer, and of test/kit, which must be free of cycles. */
+/** Reads the imports of all files that have a layer. */
 function readImports(): Imports {
-  const files = ["src", "cli", "test/kit"].flatMap((folder) =>
+  const files = ["src", "cli"].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
       .filter((name) => /\.tsx?$/.test(name)).map((name) => posix.join(folder, name.replaceAll("\\", "/")))
   ).concat(entryPoints);
@@ -248,12 +195,7 @@ function readImports(): Imports {
     file,
     (known.get(urlOf(file))?.dependencies ?? []).map(({ specifier, code, type }) => {
       const found = (code ?? type)!;
-      return {
-        specifier,
-        target: pathOf(found.specifier),
-        line: found.span.start.line + 1,
-        isTypeOnly: code === undefined,
-      };
+      return { specifier, target: pathOf(found.specifier), line: found.span.start.line + 1 };
     }),
   ]));
 }
@@ -266,8 +208,7 @@ if (import.meta.main) {
     console.log(`Usage: bun scripts/layers.ts
 
 Checks that imports in src/, cli/ and the package's entry points point to a lower layer or stay in their folder,
-that commands import nothing from each other, that no files import each other in a cycle (import type may, within a folder),
-and that no layer below src/io/ imports modules of the runtime.
+that commands import nothing from each other, and that no layer below src/io/ imports modules of the runtime.
 Prints FILE:LINE: what is wrong.
 
 ${list.join("\n")}

@@ -1,5 +1,5 @@
 /**
- * Rules for `deno lint`:
+ * Rules for `bun lint`:
  * - Inside src/ only io/ and the layers above it touch the clock, randomness, timers and the runtime.
  * - The product reads no file by `Bun.file()`.
  * - Tests use test/kit/failure.ts, not `expect().rejects` or `.resolves`.
@@ -22,7 +22,7 @@ const effects = new Set(
     "setImmediate clearTimeout clearInterval clearImmediate").split(" "),
 );
 
-/** What the rule reads of a node of the syntax tree. Deno's own types are in none of its stable libraries. */
+/** What the rule reads of a node of the syntax tree. Bun has no types for it. */
 interface Node {
   readonly name: string;
   readonly range: readonly [number, number];
@@ -45,14 +45,18 @@ interface Call extends Node {
   readonly arguments: readonly Node[];
 }
 interface Template extends Node {
-  /** The texts around the expressions. Their ranges leave out the delimiters. */
+  /** The texts around the expressions. Their ranges include the delimiters. */
   readonly quasis: readonly Node[];
   readonly expressions: readonly Node[];
 }
 interface Context {
   readonly filename: string;
-  readonly sourceCode: { readonly text: string; getAllComments(): readonly Pick<Node, "range">[] };
-  report(finding: ({ readonly node: Node } | Pick<Node, "range">) & { readonly message: string }): void;
+  readonly sourceCode: {
+    readonly text: string;
+    getAllComments(): readonly Pick<Node, "range">[];
+    getLocFromIndex(index: number): object;
+  };
+  report(finding: ({ readonly node: Node } | { readonly loc: object }) & { readonly message: string }): void;
 }
 
 const processImport = /^import (?!type )[^"]*"(?:node:)?child_process"|(?:\bspawn|\$)[^"]*"bun"/;
@@ -65,7 +69,7 @@ const fileUrlCut =
 const ownLimitMsMin = 300_000;
 
 const plugin = {
-  name: "zoon",
+  meta: { name: "zoon" },
   rules: {
     "only-io-has-effects": {
       create(context: Context) {
@@ -208,7 +212,7 @@ export default plugin;
 
 /** The folders above the clone can have any name, also `src` or `test`. */
 function getPathInClone({ filename }: Context): string {
-  return relative(join(import.meta.dirname!, ".."), filename).replaceAll("\\", "/");
+  return relative(join(import.meta.dirname, ".."), filename).replaceAll("\\", "/");
 }
 
 /**
@@ -245,7 +249,7 @@ function reportWideComments(context: Context): void {
       const width = line.trimEnd().length;
       if (width > lineWidth && !cannotBeWrapped(line)) {
         context.report({
-          range: [lineStart, lineStart + width],
+          loc: context.sourceCode.getLocFromIndex(lineStart),
           message: `this comment line has ${width} columns: wrap it at ${lineWidth}`,
         });
       }

@@ -2,8 +2,8 @@ import { describe, expect, test } from "bun:test";
 import { posix } from "node:path";
 import { checkImports } from "../layers.ts";
 
-/** Checks files that each import some others. Imports of `typeOnly` are `import type`. */
-function found(files: Record<string, readonly string[]>, typeOnly?: string): string[] {
+/** Checks files that each import some others. */
+function found(files: Record<string, readonly string[]>): string[] {
   const imports = new Map(
     Object.entries(files).map(([file, specifiers]) => [
       file,
@@ -11,7 +11,6 @@ function found(files: Record<string, readonly string[]>, typeOnly?: string): str
         specifier,
         target: specifier.startsWith(".") ? posix.join(posix.dirname(file), specifier) : undefined,
         line: index + 1,
-        isTypeOnly: specifier === typeOnly,
       })),
     ]),
   );
@@ -68,39 +67,4 @@ describe("imports", () => {
     for (const file of ["src/io/a.ts", "cli/main.ts", "mod.ts"]) expect(refused(file, "node:fs")).toEqual([]);
     expect(refused("src/config/a.ts", "zod")).toEqual([]);
   });
-});
-
-test("import type may close a cycle within a folder, but not between folders", () => {
-  const within = { "src/tree/a.ts": ["./b.ts"], "src/tree/b.ts": ["./a.ts"] };
-  expect(found(within)).toHaveLength(1);
-  expect(found(within, "./a.ts")).toEqual([]);
-  const between = { "src/tree/a.ts": ["../base/b.ts"], "src/base/b.ts": ["../tree/a.ts"] };
-  expect(found(between, "../tree/a.ts")).toEqual([
-    "src/base/b.ts:1 base (layer 1) imports tree (layer 4): imports point down",
-  ]);
-});
-
-test("a cycle of imports is reported once, with all its files", () => {
-  expect(
-    found({
-      "src/tree/a.ts": ["../base/x.ts", "./b.ts"],
-      "src/tree/b.ts": ["./ops/c.ts"],
-      "src/tree/ops/c.ts": ["../a.ts"],
-      "src/base/x.ts": [],
-    }).map((line) => line.split(":", 2).join(":")),
-  ).toEqual([
-    "src/tree/a.ts:2 imports itself by way of src/tree/b.ts, src/tree/ops/c.ts",
-  ]);
-  expect(
-    found({
-      "src/tree/a.ts": ["./b.ts", "./c.ts", "./d.ts"],
-      "src/tree/b.ts": ["./c.ts"],
-      "src/tree/c.ts": ["./d.ts"],
-      "src/tree/d.ts": ["./c.ts"],
-      "src/tree/e.ts": ["./e.ts"],
-    }).map((line) => line.split(":", 2).join(":")),
-  ).toEqual([
-    "src/tree/c.ts:1 imports itself by way of src/tree/d.ts",
-    "src/tree/e.ts:1 imports itself by way of nothing",
-  ]);
 });

@@ -1,38 +1,57 @@
 import { expect } from "bun:test";
 import { slowTest } from "../../test/kit/runner/quick_run.ts";
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
-import { join, posix } from "node:path";
-import { bin, root } from "../../packaging/repository.ts";
+import { cpSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
+import { dirname, join, posix, relative } from "node:path";
+import { root } from "../../packaging/repository.ts";
 import { runProcess } from "../../test/kit/processes/process.ts";
 import { makeTempDir } from "../../test/kit/processes/temporary.ts";
 
-/** Lints a file with these lines in each folder. @returns The findings, as `folder:line`. */
+/** Lints these files by our own settings. @returns The findings of one rule, as `path:line`. */
+async function lint(rule: string, files: Readonly<Record<string, string>>): Promise<string[]> {
+  // The folders above the clone must not count.
+  const directory = join(realpathSync(makeTempDir()), "src", "cli", "test", "kit", "zoon");
+  for (const file of ["bunfig.toml", "scripts/lint_plugin.ts"]) {
+    cpSync(join(root, file), join(directory, file));
+  }
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, file)), { recursive: true });
+    writeFileSync(join(directory, file), text);
+  }
+  const command = [process.execPath, "lint", "--format", "json", ...Object.keys(files)];
+  const reports: { filePath: string; messages: { ruleId: string; line: number }[] }[] = JSON.parse(
+    (await runProcess(command, { cwd: directory })).out,
+  );
+  const places = reports.flatMap(({ filePath, messages }) =>
+    messages.filter(({ ruleId }) => ruleId === rule)
+      .map(({ line }) => `${relative(directory, filePath).replaceAll("\\", "/")}:${line}`)
+  );
+  return [...new Set(places)];
+}
+
+/** Lints a file with these lines in each folder. @returns The findings of our rule, as `folder:line`. */
 async function findings(
   rule: string,
   lines: readonly string[],
   folders = ["src/tree", "src/io"],
   name = "a.ts",
 ): Promise<string[]> {
-  // The folders above the clone must not count.
-  const directory = join(makeTempDir(), "src", "cli", "test", "kit", "zoon");
-  const plugins = ["./scripts/lint_plugin.ts"];
-  cpSync(join(root, plugins[0]), join(directory, plugins[0]));
-  const rules = { tags: [], include: [`zoon/${rule}`] };
-  writeFileSync(join(directory, "deno.json"), JSON.stringify({ lint: { plugins, rules } }));
-  for (const folder of folders) {
-    mkdirSync(join(directory, folder), { recursive: true });
-    writeFileSync(join(directory, folder, name), lines.join("\n"));
-  }
-  const config = join(directory, "deno.json");
-  const { out } = await runProcess([bin("deno"), "lint", "--json", "--config", config, ...folders], {
-    cwd: directory,
-  });
-  const { diagnostics } = JSON.parse(out.slice(out.indexOf("{")));
-  const places = diagnostics.map((each: { filename: string; range: { start: { line: number } } }) =>
-    `${posix.basename(posix.dirname(each.filename))}:${each.range.start.line}`
-  );
-  return [...new Set<string>(places)];
+  const files = Object.fromEntries(folders.map((folder) => [`${folder}/${name}`, lines.join("\n")]));
+  return (await lint(`zoon/${rule}`, files)).map((place) => posix.basename(place.replace(`/${name}`, "")));
 }
+
+slowTest("the linter finds each import in a cycle, unless import type closes that cycle", async () => {
+  const files = {
+    "src/tree/a.ts": 'import { b } from "./b.ts";\nexport const a = b;',
+    "src/tree/b.ts": 'import { c } from "./ops/c.ts";\nexport const b = c;',
+    "src/tree/ops/c.ts": 'export const c = () => import("../a.ts");',
+    "src/tree/d.ts": 'import { a } from "./a.ts";\nimport { e } from "./e.ts";\nexport const d = [a, e];',
+    "src/tree/e.ts": 'import type { d } from "./d.ts";\nexport const e: typeof d = [];',
+    "src/tree/f.ts": 'import "./f.ts";',
+  };
+  expect((await lint("import/no-cycle", files)).sort())
+    .toEqual(["src/tree/a.ts:1", "src/tree/b.ts:1", "src/tree/ops/c.ts:1"]);
+  expect(await lint("import/no-self-import", files)).toEqual(["src/tree/f.ts:1"]);
+});
 
 slowTest("the linter finds clocks, randomness, timers and globals of the runtime, but in io/", async () => {
   const effects = [

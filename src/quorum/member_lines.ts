@@ -187,7 +187,6 @@ const hostRule = "must have hosts without blanks, commas, brackets or backslashe
 
 /** Rejects characters that would not survive in the membership text that servers send each other. */
 function isHost(host: string): boolean {
-  // deno-lint-ignore no-control-regex -- the pattern is meant to match control characters
   return /^[^\s,;|=\\[\]\u0000-\u001f\u007f]*$/.test(host) && host.isWellFormed();
 }
 

@@ -18,7 +18,7 @@ function replace(
   stack: DisposableStack,
   prototype: object,
   name: string,
-  // deno-lint-ignore no-explicit-any
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any
   replacement: (self: any, original: (...args: unknown[]) => unknown, ...args: any[]) => unknown,
 ): void {
   const original = Reflect.get(prototype, name);

@@ -28,7 +28,6 @@ export class Screen {
     let rest = this.#pending + text;
     this.#pending = "";
     while (rest !== "") {
-      // deno-lint-ignore no-control-regex
       const escape = /^\x1b(?:\[([?\d;]*)([A-Za-z])|[=>78])/.exec(rest);
       if (escape !== null) {
         if (escape[2] !== undefined) this.#control(escape[2], escape[1]);

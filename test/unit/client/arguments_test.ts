@@ -6,7 +6,7 @@ import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
 import { connectFake } from "./session.ts";
 import { failure } from "../../kit/failure.ts";
 
-// deno-lint-ignore no-explicit-any
+// eslint-disable-next-line @typescript-eslint/no-explicit-any
 type Untyped = Record<keyof ZooKeeper, (...args: any[]) => Promise<unknown>>;
 
 const mistakes: [string, (zk: Untyped) => Promise<unknown>, string][] = [

@@ -4,7 +4,7 @@ import { BadArgumentsError } from "../../../src/client/errors.ts";
 import * as recipes from "../../../src/recipes/mod.ts";
 import { connectFake } from "../client/session.ts";
 
-// deno-lint-ignore no-explicit-any
+// eslint-disable-next-line @typescript-eslint/no-explicit-any
 type Untyped = Record<string, any>;
 const r = recipes as Untyped;
 const noWork = () => {};
