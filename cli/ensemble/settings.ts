@@ -1,5 +1,5 @@
 import { ConfigError, describeConfigProblem, isSecret } from "../../src/config/config_error.ts";
-import { explainIgnoredLine, unusedApacheKeys } from "../../src/config/key_report.ts";
+import { explainIgnoredLine } from "../../src/config/key_report.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readFile } from "../lib/kit/files/read_file.ts";
@@ -70,8 +70,8 @@ export function checkSettings(
       serverId: id,
       readFile: (path) => path === config ? Buffer.from(text, "latin1") : readFile(path),
     });
-    return notices.flatMap(({ message, fields }) =>
-      message === unusedApacheKeys ? `${message}: ${fields.keys}` : []
+    return notices.flatMap(({ kind, message, fields }) =>
+      kind === "unused keys" ? `${message}: ${fields.keys}` : []
     );
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -13,7 +13,27 @@ export interface ConfigNotice {
   readonly fields: LogFields;
   /** What to do about it. `zoon doctor` prints this, and the log does not. */
   readonly advice: string;
+  /** Set only for the notices that some command treats differently from the others. */
+  readonly kind?: NoticeKind;
 }
+
+export type NoticeKind =
+  /** No client port opens. A member of an ensemble still votes, but a standalone server is useless. */
+  | "no clients"
+  /** The ensemble has two voters, or an even number. */
+  | "voter count"
+  /** Keys on which only Apache acts. */
+  | "unused keys"
+  /** Unknown keys that have a security prefix, such as `ssl.`. */
+  | "unknown security keys"
+  /** A setting that takes effect in Zoon, and that Apache ignores. */
+  | "only in Zoon"
+  /** Keys of zoo.cfg that Apache reads only as JVM flags. */
+  | "flags for Apache"
+  /** Logins or TLS may work differently than in Apache. */
+  | "security differs"
+  /** `kerberos.canonicalizeHostNames=true`. */
+  | "no canonical names";
 
 /** What a configuration is built from: checked values, and where they come from. */
 export interface ConfigInput {
@@ -73,8 +93,13 @@ export function makeMissingKeyProblem(
   return { where: file ?? "flags", key, rule: `is not set: ${remedy}` };
 }
 
-export function makeWarning(message: string, fields: LogFields, advice: string): ConfigNotice {
-  return { level: "warn", message, fields, advice };
+export function makeWarning(
+  message: string,
+  fields: LogFields,
+  advice: string,
+  kind?: NoticeKind,
+): ConfigNotice {
+  return { level: "warn", message, fields, advice, ...kind && { kind } };
 }
 
 /** Adds one warning that lists all keys that are set but have no effect. */

@@ -48,7 +48,12 @@ export function buildEnsemble(
 
   if (voters === 2) {
     notices.push(
-      makeWarning("Two servers cannot tolerate a failure: use at least three", {}, "add a third server"),
+      makeWarning(
+        "Two servers cannot tolerate a failure: use at least three",
+        {},
+        "add a third server",
+        "voter count",
+      ),
     );
   } else if (voters > 2 && voters % 2 === 0 && membership.groups === undefined) {
     notices.push(
@@ -56,6 +61,7 @@ export function buildEnsemble(
         "An even number of servers adds no fault tolerance: use an odd number",
         {},
         "add a voter, or turn one voter into an observer",
+        "voter count",
       ),
     );
   }

@@ -6,23 +6,16 @@ import { type ConfigNotice, makeWarning } from "./config_input.ts";
 import { findIgnoredFlagTopic, usesKerberos } from "./java_topics.ts";
 import type { ServerConfig } from "./server_config.ts";
 
-/** The warning about settings that this server would need to act as Apache does. */
-export const ignoredJavaSecurity =
-  "Logins or TLS may differ from Apache's: Zoon ignores these settings of Java";
-
-/** The warning about `kerberos.canonicalizeHostNames=true`. */
-export const noCanonicalNames =
-  "Zoon does not canonicalize host names, so each server.N line must have the host of that server's principal";
-
 /** The one flag for Kerberos that Zoon obeys, if it can tell the value without a shell. */
 export const kerberosFileFlag = "java.security.krb5.conf";
 
 /** @param settings Names of flags, or of options in the JAAS file. A value may be a secret. */
 export function makeIgnoredSettingsWarning(settings: readonly string[]): ConfigNotice {
   return makeWarning(
-    ignoredJavaSecurity,
+    "Logins or TLS may differ from Apache's: Zoon ignores these settings of Java",
     { settings: settings.join(", ") },
     'set the same as "zoon help guide kerberos" says under "Settings of Java", and then remove these',
+    "security differs",
   );
 }
 

@@ -26,14 +26,11 @@ export interface KeyReport {
   readonly misspelt: ReadonlyMap<string, ConfigEntry>;
 }
 
-/** The warning about keys that only Apache acts on. */
-export const unusedApacheKeys = "These keys of Apache ZooKeeper have no effect in Zoon";
+const unusedApacheKeys = "These keys of Apache ZooKeeper have no effect in Zoon";
 
 const builtInProviders = "These authentication providers are built into Zoon, so it does not need their keys";
 
-/** The warning about unknown keys that have a security prefix, such as `ssl.`. */
-export const unknownGuardKeys =
-  "Security may differ from Apache's: Zoon does not know these keys, and ignores them";
+const unknownGuardKeys = "Security may differ from Apache's: Zoon does not know these keys, and ignores them";
 
 const unknownGuardAdvice =
   "if the key is misspelt, correct it. If it is from a newer ZooKeeper, it may restrict clients that Zoon would accept: " +
@@ -147,9 +144,10 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       }
     }
   }
-  for (const [message, keys] of [[builtInProviders, builtIn], [unusedApacheKeys, unused]] as const) {
-    const advice = "no action is needed. Keep them if Apache's servers may read this configuration";
-    if (keys.length > 0) notices.push(makeWarning(message, { keys: keys.join(", ") }, advice));
+  const keep = "no action is needed. Keep them if Apache's servers may read this configuration";
+  if (builtIn.length > 0) notices.push(makeWarning(builtInProviders, { keys: builtIn.join(", ") }, keep));
+  if (unused.length > 0) {
+    notices.push(makeWarning(unusedApacheKeys, { keys: unused.join(", ") }, keep, "unused keys"));
   }
   if (unknown.length > 0) {
     notices.push(
@@ -161,7 +159,14 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
     );
   }
   if (unknownGuards.length > 0) {
-    notices.push(makeWarning(unknownGuardKeys, { keys: unknownGuards.join(", ") }, unknownGuardAdvice));
+    notices.push(
+      makeWarning(
+        unknownGuardKeys,
+        { keys: unknownGuards.join(", ") },
+        unknownGuardAdvice,
+        "unknown security keys",
+      ),
+    );
   }
   return { problems, notices, misspelt };
 }

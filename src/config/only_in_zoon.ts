@@ -10,7 +10,7 @@ import type { KeyRow } from "./key_row.ts";
 import { findKnownKey, isJavaOnly, knownKeys, withoutPrefix } from "./keys.ts";
 import { isSuperUserKey } from "./sasl.ts";
 
-export const onlyInZoon = "This setting takes effect in Zoon, but Apache ZooKeeper ignores it";
+const onlyInZoon = "This setting takes effect in Zoon, but Apache ZooKeeper ignores it";
 
 /**
  * Warns about settings that take effect in Zoon but that Apache ignores.
@@ -32,11 +32,16 @@ export function reportSettingsApacheIgnores(entries: readonly ConfigEntry[]): Co
     if (!isJavaFlag && isJavaOnly(key)) flags.push(`-D${key}=${value}`);
     else {
       const form = isJavaOnly(name) ? `-D${name}=… in SERVER_JVMFLAGS` : `${name}=… in zoo.cfg`;
-      notices.push(makeWarning(onlyInZoon, {
-        setting: `${isJavaFlag ? "-D" : ""}${key}=${maskIfSecret(key, value)}`,
-        line: where,
-        remedy: `remove it, or write it as ${form}, which both Zoon and Apache read`,
-      }, `if you want this setting, write it as ${form}. Otherwise remove it`));
+      notices.push(makeWarning(
+        onlyInZoon,
+        {
+          setting: `${isJavaFlag ? "-D" : ""}${key}=${maskIfSecret(key, value)}`,
+          line: where,
+          remedy: `remove it, or write it as ${form}, which both Zoon and Apache read`,
+        },
+        `if you want this setting, write it as ${form}. Otherwise remove it`,
+        "only in Zoon",
+      ));
     }
   }
   if (flags.length === 0) return notices;
@@ -45,6 +50,11 @@ export function reportSettingsApacheIgnores(entries: readonly ConfigEntry[]): Co
     "data, start them with the same values in SERVER_JVMFLAGS";
   return [
     ...notices,
-    makeWarning(message, { flags: flags.join(" ") }, "no action is needed if all servers run Zoon"),
+    makeWarning(
+      message,
+      { flags: flags.join(" ") },
+      "no action is needed if all servers run Zoon",
+      "flags for Apache",
+    ),
   ];
 }

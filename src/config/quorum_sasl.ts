@@ -16,7 +16,7 @@ import {
   readPasswords,
   refusePasswordsInFipsMode,
 } from "./jaas_file.ts";
-import { makeIgnoredSettingsWarning, noCanonicalNames } from "./java_security.ts";
+import { makeIgnoredSettingsWarning } from "./java_security.ts";
 import { type KnownKey, withoutPrefix } from "./keys.ts";
 
 /** Kerberos settings with which this server logs in to other servers. */
@@ -97,7 +97,12 @@ function warnAboutCanonicalNames({ entries, notices }: ConfigInput): void {
   const key = "kerberos.canonicalizeHostNames";
   if (entries.findLast((entry) => withoutPrefix(entry.key) === key)?.value.toLowerCase() !== "true") return;
   notices.push(
-    makeWarning(noCanonicalNames, { key }, "replace aliases and addresses in server.N by full host names"),
+    makeWarning(
+      "Zoon does not canonicalize host names, so each server.N line must have the host of that server's principal",
+      { key },
+      "replace aliases and addresses in server.N by full host names",
+      "no canonical names",
+    ),
   );
 }
 

@@ -38,12 +38,6 @@ export type TreeConfig = Readonly<ReturnType<typeof buildTree>>;
 export type ContainerConfig = TreeConfig["containers"];
 
 /**
- * Message of the notice if there is no port for clients. A voter needs none, but a standalone server is
- * useless without one.
- */
-export const noClients = "No client can connect to this server";
-
-/**
  * Checks how values fit together, and fills in the defaults.
  *
  * @throws {ConfigError} With all mistakes.
@@ -85,7 +79,14 @@ export function buildServerConfig(input: ConfigInput) {
     const advice = ensemble === undefined
       ? "set clientPort"
       : "set clientPort, unless this member need not serve clients";
-    notices.push(makeWarning(noClients, { cause: `${where}: ${key} ${rule}` }, advice));
+    notices.push(
+      makeWarning(
+        "No client can connect to this server",
+        { cause: `${where}: ${key} ${rule}` },
+        advice,
+        "no clients",
+      ),
+    );
   }
   const minSessionTimeoutMs = timeoutOrDefault(values.minSessionTimeout, 2 * tickMs);
   const maxSessionTimeoutMs = timeoutOrDefault(values.maxSessionTimeout, 20 * tickMs);

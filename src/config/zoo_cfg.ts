@@ -40,7 +40,6 @@ import { buildServerConfig, type ServerConfig } from "./server_config.ts";
 import { describeBrokenBound } from "./values.ts";
 
 export { ConfigError, type ConfigProblem } from "./config_error.ts";
-export { noClients } from "./server_config.ts";
 export type { ConfigNotice } from "./config_input.ts";
 
 export interface ConfigSources extends ConfigFiles {

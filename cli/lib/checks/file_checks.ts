@@ -2,8 +2,9 @@ import { statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { ignoreDiskError } from "../../../src/base/disk.ts";
 import type { LogFields } from "../../../src/base/log.ts";
+import type { NoticeKind } from "../../../src/config/config_input.ts";
 import { describeConfigProblem } from "../../../src/config/config_error.ts";
-import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
+import { ConfigError, type LoadedConfig, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import type { PurgeConfig, ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { formatLogFields } from "../../../src/io/stderr_log.ts";
@@ -32,7 +33,6 @@ import { dataDirsOf } from "../server_data/load_data.ts";
 import { findDataNearConfig } from "../server_data/data_near_config.ts";
 import { findRunningServerPid } from "../server_data/data_user.ts";
 import { statIfIntact } from "../kit/files/stat_if_intact.ts";
-import { unknownGuardKeys } from "../../../src/config/key_report.ts";
 
 /** A server may write this many snapshots between two purges. */
 const surplusSnapshotsMax = 7;
@@ -106,20 +106,19 @@ export function checkConfig(
     return { findings };
   }
   const { config, notices } = loaded;
-  // Skip the notices without fields: they are about the number of servers, which checkMembers() reports.
-  const findings = notices.filter(({ fields }) => Object.keys(fields).length > 0).map((
-    { message, fields, advice },
+  const severities: Partial<Record<NoticeKind, Finding["severity"]>> = {
+    // The flags affect only Apache's servers, and zoo.cfg is valid.
+    "flags for Apache": "note",
+    "no clients": config.ensemble === undefined ? "error" : "warning",
+    "unknown security keys": ofUnknownGuards,
+  };
+  // checkMembers() reports the number of voters.
+  const findings = notices.filter(({ kind }) => kind !== "voter count").map((
+    { kind, message, fields, advice },
   ): Finding => ({
     where: zooCfg,
     seen: `${message}: ${formatNoticeFields(fields)}`,
-    // A notice about JVM flags is only a note: the flags affect only Apache's servers, and zoo.cfg is valid.
-    severity: fields.flags !== undefined
-      ? "note"
-      : message === noClients && config.ensemble === undefined
-      ? "error"
-      : message === unknownGuardKeys
-      ? ofUnknownGuards
-      : "warning",
+    severity: (kind && severities[kind]) ?? "warning",
     advice,
   }));
   const add = createCollector(findings, zooCfg);

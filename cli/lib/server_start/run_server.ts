@@ -1,7 +1,7 @@
 import type { ServerMode } from "../../../src/admin/status_view.ts";
 import { formatHostAndPort, isLoopback, isNumeric } from "../../../src/base/host.ts";
 import type { Logger } from "../../../src/base/log.ts";
-import { type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
+import { type LoadedConfig, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { openStderrLog } from "../../../src/io/stderr_log.ts";
 import { chooseListenAddress } from "../../../src/io/network/address.ts";
@@ -204,7 +204,7 @@ async function openConsole(
 function load(file: string | undefined, flags: ServerFlags): LoadedConfig {
   const loaded = readConfig(file, loadServerConfig, flags);
   const useless = loaded.config.ensemble === undefined &&
-    loaded.notices.find(({ message }) => message === noClients);
+    loaded.notices.find(({ kind }) => kind === "no clients");
   if (useless) {
     throw wrongUsage(`${useless.fields.cause}; without it no client can connect`);
   }

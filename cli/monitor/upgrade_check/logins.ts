@@ -1,8 +1,7 @@
 import type { ConfigNotice } from "../../../src/config/config_input.ts";
-import { ignoredJavaSecurity, noCanonicalNames } from "../../../src/config/java_security.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { createKerberosAcceptor } from "../../../src/io/kerberos/gssapi.ts";
-import { otherDefaultRealm, prepareKerberos } from "../../../src/io/kerberos/kerberos_setup.ts";
+import { prepareKerberos } from "../../../src/io/kerberos/kerberos_setup.ts";
 import { GssError } from "../../../src/protocol/sasl/gssapi.ts";
 import { findPrincipalHost } from "../../../src/replication/peer_logins.ts";
 import { createCollector } from "../../lib/checks/file_checks.ts";
@@ -28,10 +27,10 @@ export async function checkLogins(
   const add = createCollector(obstacles, zooCfg);
   const ofLibrary = prepareKerberos(config);
   for (const notice of [...notices, ...ofLibrary]) {
-    const { message, fields: { remedy: _, ...fields }, advice } = notice;
+    const { kind, message, fields: { remedy: _, ...fields }, advice } = notice;
     const seen = `${message}: ${Object.values(fields).join(", ")}`;
-    if (message === ignoredJavaSecurity || message === otherDefaultRealm) add("error", seen, advice);
-    else if (message === noCanonicalNames) await checkAliases(config, add);
+    if (kind === "security differs") add("error", seen, advice);
+    else if (kind === "no canonical names") await checkAliases(config, add);
     else if (ofLibrary.includes(notice)) changes.push(seen);
   }
   checkOwnPrincipal(config, add);

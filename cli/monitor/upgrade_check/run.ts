@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { DiskError } from "../../../src/base/disk.ts";
 import { readEnvFiles } from "../../../src/config/env_files.ts";
 import { isAboutSecurity } from "../../../src/config/keys.ts";
-import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { resolveText } from "../../../src/config/shell_script.ts";
 import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
@@ -84,10 +83,10 @@ async function planForFiles(path: string): Promise<UpgradePlan> {
     ? collectConfigSources(undefined, { dataDir: path })
     : collectConfigSources(zooCfg);
   const { config, notices } = loadServerConfig(sources);
-  for (const { message, fields: { setting, line, remedy, flags } } of notices) {
-    if (flags !== undefined) changes.push(`${message}: ${flags}`);
+  for (const { kind, message, fields: { setting, line, remedy, flags } } of notices) {
+    if (kind === "flags for Apache") changes.push(`${message}: ${flags}`);
     // A security setting that Apache ignores could lock out clients and other members, or let anyone in.
-    if (message === onlyInZoon && isAboutSecurity(`${setting}`.split("=")[0])) {
+    if (kind === "only in Zoon" && isAboutSecurity(`${setting}`.split("=")[0])) {
       const seen = `${setting} is a security setting that would take effect only in Zoon`;
       obstacles.push({ severity: "error", where: `${line}`, seen, advice: `${remedy}` });
     }

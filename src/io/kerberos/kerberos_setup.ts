@@ -9,7 +9,7 @@ import { findRealm } from "./gssapi.ts";
 import { setLibcVariable } from "../process/libc.ts";
 
 /** The warning that Zoon and Apache shorten the principals of different realms. */
-export const otherDefaultRealm =
+const otherDefaultRealm =
   "User names differ from Apache's: the rule DEFAULT shortens principals of the server's realm, not of default_realm";
 
 /** Sets a variable for the library, and for worker processes. */
@@ -71,7 +71,9 @@ function checkDefaultRealm(kerberos: KerberosConfig | undefined): ConfigNotice[]
     const rules = [1, 2].map((parts) => `RULE:[${parts}:$1@$0](.*@${defaultRealm})s/@.*//`).join(" ");
     const remedy =
       `to keep Apache's names, write this in place of DEFAULT in security.auth_to_local: ${rules}`;
-    return [makeWarning(otherDefaultRealm, { serverRealm, defaultRealm, remedy }, remedy)];
+    return [
+      makeWarning(otherDefaultRealm, { serverRealm, defaultRealm, remedy }, remedy, "security differs"),
+    ];
   } catch (error) {
     // There need be no default realm. Opening the server's key reports any other cause.
     if (error instanceof GssError) return [];

@@ -1,7 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
 import { digestBytes } from "../../../src/base/digest_algorithms.ts";
-import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { findIdProblem } from "../../../src/protocol/acl.ts";
 import { load, refusal } from "../../kit/config/load_config.ts";
@@ -79,9 +78,7 @@ SERVER_JVMFLAGS='-Dzookeeper.4lw.commands.whitelist=ruok,mntr -Dcom.sun.manageme
 describe("a setting that takes effect only in Zoon", () => {
   const named = (lines: string, JVMFLAGS = "", files = {}) =>
     load({ cfg: cfg + lines, environment: { JVMFLAGS }, files }).notices
-      .filter(({ message }) => message === onlyInZoon).map(({ fields }) =>
-        `${fields.line} ${fields.setting}`
-      );
+      .filter(({ kind }) => kind === "only in Zoon").map(({ fields }) => `${fields.line} ${fields.setting}`);
 
   test.each([
     "zookeeper.sslQuorum=false",

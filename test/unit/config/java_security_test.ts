@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { ignoredJavaSecurity, noCanonicalNames } from "../../../src/config/java_security.ts";
 import { findIgnoredFlagTopic } from "../../../src/config/java_topics.ts";
 import { knownKeys } from "../../../src/config/keys.ts";
 import { load } from "../../kit/config/load_config.ts";
@@ -18,7 +17,7 @@ function findNamed(cfg: string, flags: string, sections = kerberos("Server")) {
   const files = { "/jaas": sections, "java.env": `JVMFLAGS="${flags}"` };
   const notices = load({ cfg, files, serverId: 1 }).notices.filter(({ fields }) => "settings" in fields);
   return [true, false].map((isNeeded) =>
-    notices.find(({ message }) => (message === ignoredJavaSecurity) === isNeeded)?.fields.settings
+    notices.find(({ kind }) => (kind === "security differs") === isNeeded)?.fields.settings
   );
 }
 
@@ -93,7 +92,7 @@ test("kerberos.canonicalizeHostNames gets a warning only if it is on, with Kerbe
       serverId: 1,
       files: { "/jaas": section("QuorumServer") + section("QuorumLearner") },
       environment: { JVMFLAGS: `-Dzookeeper.kerberos.canonicalizeHostNames=${value}` },
-    }).notices.some(({ message }) => message === noCanonicalNames);
+    }).notices.some(({ kind }) => kind === "no canonical names");
   expect([warns("True", kerberos), warns("false", kerberos), warns("true", password)]).toEqual([
     true,
     false,
