@@ -16,11 +16,8 @@ const timerMsMax = 0x7fffffff;
  * The machine's clock.
  *
  * `endOfTurn` uses the runtime's `setImmediate`, which runs after all ready sockets have been read. The
- * replies of a turn then share one fsync. Measured in Bun 1.4.5 with 50 connections:
- *
- * - `setImmediate`: 14 requests a turn, and a third more throughput than with microtasks.
- * - `queueMicrotask`: runs after each single socket.
- * - `setTimeout(0)`: 48 requests a turn, but each waits for a millisecond.
+ * replies of a turn then share one fsync. A microtask would run after each single socket, and
+ * `setTimeout(0)` would make each request wait for a millisecond.
  */
 export class SystemClock implements Clock {
   #atEnd: (() => void)[] = [];

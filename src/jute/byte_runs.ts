@@ -1,8 +1,6 @@
 /**
- * Up to this many bytes {@link copyWords} is faster than `Uint8Array.set` with a subarray.
- *
- * In Bun 1.4.5: 68 bytes take 16 ns instead of 44, 180 bytes 37 instead of 48, but 400 bytes 75 instead
- * of 46.
+ * Up to this many bytes {@link copyWords} is faster than `Uint8Array.set` with a subarray. Making the
+ * subarray has a fixed cost, which only a longer copy repays.
  */
 export const wordCopyMax = 224;
 

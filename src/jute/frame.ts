@@ -32,9 +32,8 @@ const intakeBytes = 64 * 1024;
 /**
  * A buffer for received chunks, shared by all connections.
  *
- * Reading numbers from a chunk requires a DataView. Creating one per chunk costs 0.2 µs, as much as all other
- * work on a small request. Copying the chunk into a buffer that already has a view costs a tenth of that (Bun
- * 1.4.5).
+ * Reading numbers from a chunk requires a DataView. Creating one per chunk costs about as much as all
+ * other work on a small request. It is much cheaper to copy the chunk into a buffer that already has a view.
  */
 export class ChunkIntake {
   readonly #bytes = new Uint8Array(intakeBytes);

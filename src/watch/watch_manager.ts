@@ -13,10 +13,7 @@ import { type WithheldEvent, WithheldEvents } from "./withheld_events.ts";
 
 export type { Watcher, WatcherPaths };
 
-/*
- * Cost with Bun 1.4.5 and paths of 26 characters. Memory: 180 to 215 bytes per watch if a connection has 10
- * or more, 245 for its only one. To fire 10,000 watches on one znode takes 0.8 ms.
- */
+/** An estimate of the memory that one watch takes, for the limit on watches. */
 const watchBytes = 200;
 
 /** Watches that reads set: on the znode (getData, exists) or on its list of children (getChildren). */
