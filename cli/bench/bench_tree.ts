@@ -20,7 +20,7 @@ import { beginSession, connectTimeoutMs, openSession } from "../lib/connect/sess
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
-import { awaitWithTimeout } from "../lib/kit/within.ts";
+import { awaitWithTimeout } from "../lib/kit/await_with_timeout.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { keyPath, listDirectories } from "./load/layout.ts";
 import { getOperation, needsKeys } from "./load/operations.ts";

@@ -6,7 +6,7 @@ import { failure, wrongUsage } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import { getProgramName } from "../lib/kit/self.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
-import { awaitWithTimeout } from "../lib/kit/within.ts";
+import { awaitWithTimeout } from "../lib/kit/await_with_timeout.ts";
 import { askLauncher, fetchLocalServers } from "../lib/local_ensemble/control_client.ts";
 import type { ServerAction } from "../lib/local_ensemble/server_actions.ts";
 import { isLeading, isServing } from "../../src/local_ensemble/server_state.ts";

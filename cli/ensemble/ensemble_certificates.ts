@@ -1,7 +1,7 @@
 /** Certificates of a local ensemble: one for all servers, which are on this machine, and one for clients. */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { parseProperties } from "../../src/quorum/properties.ts";
+import { parseProperties } from "../../src/base/properties_file.ts";
 import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import type { Setting } from "../lib/local_ensemble/server_zoo_cfg.ts";
 

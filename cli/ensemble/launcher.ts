@@ -12,7 +12,7 @@ import { type ServerAction, undoneStates } from "../lib/local_ensemble/server_ac
 import { serverPaths } from "../lib/local_ensemble/ensemble_directory.ts";
 import type { Display } from "./launcher_event.ts";
 import { connectionString, type Layout, type PlannedServer } from "../lib/local_ensemble/layout.ts";
-import { awaitWithTimeout } from "../lib/kit/within.ts";
+import { awaitWithTimeout } from "../lib/kit/await_with_timeout.ts";
 import { Monitor } from "./monitor.ts";
 import { ServerProcess } from "./server_process.ts";
 import { describeBusyPort, findBusyPorts } from "./ports.ts";

@@ -2,7 +2,7 @@
 import { isTerminal } from "../../src/io/process/is_terminal.ts";
 import { getSignalExitCode } from "../lib/kit/process/interruption.ts";
 import { listStopSignals } from "../lib/kit/process/stop_signals.ts";
-import { awaitWithTimeout } from "../lib/kit/within.ts";
+import { awaitWithTimeout } from "../lib/kit/await_with_timeout.ts";
 import { Output } from "./output.ts";
 import { getStdoutScreen } from "./screen.ts";
 import type { RunnerSession } from "./shell_command.ts";

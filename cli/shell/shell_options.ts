@@ -1,7 +1,7 @@
 import type { Option } from "@commander-js/extra-typings";
 import type { ClientOptions, Credentials } from "../../mod.ts";
 import { findClosestWord } from "../../src/base/nearest.ts";
-import { parseProperties } from "../../src/quorum/properties.ts";
+import { parseProperties } from "../../src/base/properties_file.ts";
 
 export interface ShellOptions {
   readonly server: string;

@@ -1,7 +1,7 @@
 import { LineError } from "../base/text.ts";
 import { decodeApacheText, normalizeText } from "../base/text_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
-import { parseProperties, parsePropertiesLeniently } from "../quorum/properties.ts";
+import { parseProperties, parsePropertiesLeniently } from "../base/properties_file.ts";
 import { ConfigError, type ConfigProblem } from "./config_error.ts";
 import type { ConfigEntry } from "./entries.ts";
 

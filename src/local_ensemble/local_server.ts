@@ -3,7 +3,7 @@ import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, rmSync, writeF
 import { join } from "node:path";
 import process from "node:process";
 import { setPaused } from "../io/process/windows_processes.ts";
-import { escapeValue, parseProperties } from "../quorum/properties.ts";
+import { escapeValue, parseProperties } from "../base/properties_file.ts";
 import { fourLetterWord } from "./four_letter_word.ts";
 import { readLogTail } from "./log_tail.ts";
 import type { ServerPorts } from "./proxy_network.ts";

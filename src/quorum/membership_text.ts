@@ -1,7 +1,7 @@
 import { LineError } from "../base/text.ts";
 import { isMemberKey, type MemberLine, parseMemberLines } from "./member_lines.ts";
 import { type Membership, votersOf, weightOf } from "./membership.ts";
-import { parseProperties, type Property } from "./properties.ts";
+import { parseProperties, type Property } from "../base/properties_file.ts";
 
 /** Thrown for text that is not a valid membership. The message says why. */
 export class MembershipTextError extends Error {

@@ -1,6 +1,6 @@
 import { isMemberKey } from "./member_lines.ts";
 import { type EnsembleMember, formatServerLine } from "./membership.ts";
-import { escapeValue, withoutKeys } from "./properties.ts";
+import { escapeValue, withoutKeys } from "../base/properties_file.ts";
 
 /** Keys that name other members, or would let the only member run without its quorum ports. */
 const replaced: ReadonlySet<string> = new Set(["dynamicConfigFile", "peerType", "standaloneEnabled"]);

@@ -3,7 +3,7 @@ import { normalizeToUtf8 } from "../base/text_files.ts";
 import { backupConfigPath, dynamicConfigPath, nextConfigPath } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import { findMember, formatMembershipLines, type Membership } from "../quorum/membership.ts";
-import { escapeValue, withoutKeys } from "../quorum/properties.ts";
+import { escapeValue, withoutKeys } from "../base/properties_file.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { attempt, type DiskWork, fileCall, fsyncDirectoryCall } from "./disk_work.ts";
 import { parentOf } from "./file_names.ts";

@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.ts";
-import { growArray } from "./grown.ts";
+import { growArray } from "./grow_array.ts";
 
 /*
  * An allocator for records of any size, in cells of about 500 fixed sizes.

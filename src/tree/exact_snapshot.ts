@@ -1,6 +1,6 @@
 import { JuteWriter } from "../jute/writer.ts";
 import type { DataTree } from "./data_tree.ts";
-import { growArray } from "./grown.ts";
+import { growArray } from "./grow_array.ts";
 import { TreeSnapshotCursor } from "./tree_snapshot.ts";
 import { noZnode, type ZnodeRef } from "./znode_store.ts";
 

@@ -1,5 +1,5 @@
 import { DigestSum } from "./digest.ts";
-import { growArray } from "./grown.ts";
+import { growArray } from "./grow_array.ts";
 import { ZnodeNumbers } from "./znode_numbers.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 

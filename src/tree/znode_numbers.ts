@@ -1,4 +1,4 @@
-import { growArray } from "./grown.ts";
+import { growArray } from "./grow_array.ts";
 import type { ZnodeRef } from "./znode_record.ts";
 
 const initialLength = 256;

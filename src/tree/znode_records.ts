@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import type { Random } from "../base/random.ts";
 import { areByteRangesEqual, copyWords, LastView, wordCopyMax } from "../jute/byte_runs.ts";
 import { type CellAddress, type CellMover, CellPages } from "./cell_pages.ts";
-import { growArray } from "./grown.ts";
+import { growArray } from "./grow_array.ts";
 import { hashPath } from "./path_hash.ts";
 import { type PathRecords, PathTable, refsMax } from "./path_table.ts";
 import {

@@ -1,5 +1,5 @@
 import { processStatus } from "../../../src/io/process/process_info.ts";
-import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
 import type { BenchConnection } from "./bench_connection.ts";
 
 /** How often connections check their timeouts. */

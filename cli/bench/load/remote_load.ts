@@ -3,7 +3,7 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { listStopSignals } from "../../lib/kit/process/stop_signals.ts";
 import { getOwnCommand } from "../../lib/kit/self.ts";
 import { decodeLines } from "../../lib/kit/text/lines.ts";
-import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
 import { createLoad } from "./choose_load.ts";
 import type { Cue } from "./cue.ts";
 import type { Worker } from "./load.ts";

@@ -16,7 +16,7 @@ import { requireValidPath } from "../../lib/kit/znode_path.ts";
 import { formatServer } from "../../../src/client/connection_string.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
-import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
 import type { DiscoverFlags } from "./command.ts";
 
 /**

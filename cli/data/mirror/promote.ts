@@ -5,7 +5,7 @@ import { splitCommaList } from "../../../src/base/text.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { type MemberLine, parseMemberLines } from "../../../src/quorum/member_lines.ts";
-import { escapeValue } from "../../../src/quorum/properties.ts";
+import { escapeValue } from "../../../src/base/properties_file.ts";
 import { findOldData } from "../../../src/storage/recovery/restore.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";

@@ -4,7 +4,7 @@
  */
 import { limits } from "../../../src/base/limits.ts";
 import type { ClientOptions } from "../../../src/client/types.ts";
-import { parseProperties } from "../../../src/quorum/properties.ts";
+import { parseProperties } from "../../../src/base/properties_file.ts";
 import { readApacheText } from "../kit/files/read_named_file.ts";
 import { warnOnce } from "../kit/output.ts";
 import { tlsVariables } from "./tls_flags.ts";

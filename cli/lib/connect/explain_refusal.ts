@@ -9,7 +9,7 @@ import { failure } from "../kit/errors.ts";
 import { formatZkError } from "../kit/error_text.ts";
 import { isReservedPath, noRootQuota, quotaLimitsPath, quotaRoot } from "../kit/reserved_paths.ts";
 import { quoteForShell } from "../kit/text/shell_word.ts";
-import { awaitWithTimeout } from "../kit/within.ts";
+import { awaitWithTimeout } from "../kit/await_with_timeout.ts";
 
 /** Time limit for asking the server about a refusal, in ms. Without a reply, Apache's message is printed. */
 const lookTimeoutMs = 1_000;

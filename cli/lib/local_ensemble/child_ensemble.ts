@@ -14,7 +14,7 @@ import { CliError, ExitCode, failure } from "../kit/errors.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";
 import { writeErr } from "../kit/output.ts";
 import { getOwnCommand } from "../kit/self.ts";
-import { awaitWithTimeout } from "../kit/within.ts";
+import { awaitWithTimeout } from "../kit/await_with_timeout.ts";
 import { isInMemory } from "../kit/files/emptied_directory.ts";
 import { serverPaths } from "./ensemble_directory.ts";
 import { isLeading, isServing } from "../../../src/local_ensemble/server_state.ts";

@@ -7,7 +7,7 @@ import {
   toSocketAddress,
 } from "../connect/which_server/launcher_socket.ts";
 import { isLauncherRunning, readPid } from "../connect/which_server/running_ensemble.ts";
-import { awaitWithTimeout } from "../kit/within.ts";
+import { awaitWithTimeout } from "../kit/await_with_timeout.ts";
 import {
   type ControlReply,
   controlReply,

@@ -13,7 +13,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:f
 import { basename, join, resolve } from "node:path";
 import { decodeLatin1 } from "../../../src/base/bytes.ts";
 import { normalizeToUtf8 } from "../../../src/base/text_files.ts";
-import { parseProperties } from "../../../src/quorum/properties.ts";
+import { parseProperties } from "../../../src/base/properties_file.ts";
 import { launcherSocketName } from "../connect/which_server/launcher_socket.ts";
 import { launcherPidName, layoutName } from "../connect/which_server/running_ensemble.ts";
 import type { Layout, PlannedServer } from "./layout.ts";

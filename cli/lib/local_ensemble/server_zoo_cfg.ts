@@ -1,5 +1,5 @@
 /** Writes and edits the zoo.cfg of a server. The file is also valid for Apache ZooKeeper. */
-import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";
+import { escapeValue, parseProperties, withoutKeys } from "../../../src/base/properties_file.ts";
 import { ensembleHost } from "../connect/which_server/running_ensemble.ts";
 import { countLayoutVoters, type Layout, type PlannedServer } from "./layout.ts";
 

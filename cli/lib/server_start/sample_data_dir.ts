@@ -7,7 +7,7 @@ import { accessSync, constants, readFileSync, statSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import type { Logger } from "../../../src/base/log.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { escapeValue } from "../../../src/quorum/properties.ts";
+import { escapeValue } from "../../../src/base/properties_file.ts";
 import { describeFileError } from "../kit/files/file_reason.ts";
 import { replaceFile } from "../kit/files/replace_file.ts";
 import { listPathsNearConfig } from "../server_data/data_near_config.ts";

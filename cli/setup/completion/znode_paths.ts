@@ -5,7 +5,7 @@ import { childPath } from "../../../src/protocol/path.ts";
 import { buildClientOptions, resolveServers } from "../../lib/connect/client_session.ts";
 import { setTlsVariables } from "../../lib/connect/tls_flags.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
 import type { GivenFlags } from "./read_words.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { failure } from "../../lib/kit/errors.ts";
-import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
 import { defineCommand } from "../shell_command.ts";
 
 /** Time limit of `sync` in ms (SyncCommand). */

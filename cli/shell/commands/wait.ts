@@ -13,7 +13,7 @@ import {
 } from "../../../mod.ts";
 import { forgetListener } from "../../../src/client/internals.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
 import { makeIntegerParser, parseWaitMs } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import type { Word } from "../words.ts";

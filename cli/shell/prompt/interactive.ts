@@ -7,7 +7,7 @@ import { isInForeground } from "../../lib/user_command/job_control.ts";
 import { listStopSignals } from "../../lib/kit/process/stop_signals.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { supportsCursorMovement } from "../../lib/kit/text/style.ts";
-import { awaitWithTimeout } from "../../lib/kit/within.ts";
+import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
 import { lastCloseMs } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
 import { redactLine } from "../redact_line.ts";

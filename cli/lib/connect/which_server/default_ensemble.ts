@@ -11,7 +11,7 @@ import { join, resolve } from "node:path";
 import { connectLauncher, launcherSocketName, readLine, toSocketAddress } from "./launcher_socket.ts";
 import type { Place } from "./place.ts";
 import { readEnsemble } from "./running_ensemble.ts";
-import { awaitWithTimeout } from "../../kit/within.ts";
+import { awaitWithTimeout } from "../../kit/await_with_timeout.ts";
 
 /** A launcher that was suspended by Ctrl-Z never answers. */
 const answerMaxMs = 2_000;

@@ -6,7 +6,7 @@ import {
   withPorts,
   withSettings,
 } from "../../../../../cli/lib/local_ensemble/server_zoo_cfg.ts";
-import { parseProperties } from "../../../../../src/quorum/properties.ts";
+import { parseProperties } from "../../../../../src/base/properties_file.ts";
 import { loadServerConfig } from "../../../../../src/config/zoo_cfg.ts";
 
 const three = planLayout({ voters: 3, observers: 0, basePort: 2181 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { slowTest } from "../../kit/runner/quick_run.ts";
 import { LineError } from "../../../src/base/text.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";
+import { escapeValue, parseProperties, withoutKeys } from "../../../src/base/properties_file.ts";
 
 const parse = (text: string) =>
   Object.fromEntries(Array.from(parseProperties(text), ([k, p]) => [k, p.value]));

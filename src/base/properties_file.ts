@@ -1,4 +1,4 @@
-import { LineError } from "../base/text.ts";
+import { LineError } from "./text.ts";
 
 /** One key of a properties file. */
 export interface Property {
