@@ -21,7 +21,7 @@ export function runCheck(
 ): Promise<number> {
   if ((flags.servers?.length ?? 0) > 1) throw wrongUsage("check takes one value of --servers, not a list");
   if (Array.isArray(flags.servers?.[0])) {
-    throw wrongUsage("check has no sites. Use zoon bench with --network-delay, --rate and --goal instead");
+    throw wrongUsage("check has no sites. Leave out check, and give --network-delay, --rate and --goal");
   }
   const rate = checkRates[flags.load];
   // Allow enough requests in flight to ride out a server pause: they are then late, not unsent.
