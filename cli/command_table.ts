@@ -76,7 +76,7 @@ export const manualPages: Readonly<Record<string, readonly string[]>> = {
   shell: ["shell"],
   bench: ["bench"],
   console: ["console"],
-  scripts: ["lock", "elect", "barrier", "watch", "discover"],
+  locks: ["lock", "elect", "barrier", "watch", "discover"],
   operations: ["status", "top", "health", "purge"],
   troubleshooting: ["doctor"],
   migrating: ["upgrade-check", "mirror", "install-links"],

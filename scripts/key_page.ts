@@ -1,6 +1,7 @@
 #!/usr/bin/env bun
 /**
- * Writes docs/guide/keys.md from the table of keys. Run it after a change of a key: a test compares the two.
+ * Writes docs/reference/keys.md from the table of keys. Run it after a change of a key: a test compares the
+ * two.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +9,7 @@ import type { KeyRow } from "../src/config/key_row.ts";
 import { keySections, knownKeys } from "../src/config/keys.ts";
 import { root } from "../packaging/repository.ts";
 
-export const keyPageFile: string = join(root, "docs", "guide", "keys.md");
+export const keyPageFile: string = join(root, "docs", "reference", "keys.md");
 
 const rows = knownKeys as Readonly<Record<string, KeyRow<unknown>>>;
 
@@ -16,17 +17,17 @@ const head = `<!-- deno-fmt-ignore-file -->
 <!-- Made by scripts/key_page.ts -->
 # All keys of zoo.cfg
 
-Each key may also be given as \`--set KEY=VALUE\`, or as the [JVM flag](server.md#jvm-flags) \`-Dzookeeper.KEY=VALUE\`. For a key marked †, the flag is
+Each key may also be given as \`--set KEY=VALUE\`, or as the [JVM flag](../guide/server.md#jvm-flags) \`-Dzookeeper.KEY=VALUE\`. For a key marked †, the flag is
 \`-DKEY=VALUE\`, and Apache ignores the key in \`zoo.cfg\`.
 
 These keys have a number in their name:
 
 | key | value | meaning |
 | --- | --- | --- |
-| \`server.N\` | \`host:quorumPort:electionPort[:observer][;clientPort[;secureClientPort]]\` | a [member](members.md) of the ensemble |
+| \`server.N\` | \`host:quorumPort:electionPort[:observer][;clientPort[;secureClientPort]]\` | a [member](../guide/members.md) of the ensemble |
 | \`group.N\` | server ids, separated by colons | hierarchical quorum: a quorum needs a majority in more than half of the groups |
 | \`weight.N\` | a whole number | the votes of server N in its group |
-| \`superUser\`, \`superUser.N\` | a user of SASL | [the super user](security.md#the-super-user) |
+| \`superUser\`, \`superUser.N\` | a user of SASL | [the super user](../guide/security.md#the-super-user) |
 | \`authProvider.N\` | a Java class | Apache's own classes are built in. With any other, the server does not start |
 `;
 

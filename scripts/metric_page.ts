@@ -1,5 +1,5 @@
 #!/usr/bin/env bun
-/** Writes docs/guide/metrics.md from what a server exports. A test compares the two. */
+/** Writes docs/reference/metrics.md from what a server exports. A test compares the two. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatPrometheus } from "../src/admin/http/prometheus.ts";
@@ -7,13 +7,13 @@ import { statusWithAllMetrics } from "../test/kit/serving/status.ts";
 import { metricTexts } from "./metric_texts.ts";
 import { root } from "../packaging/repository.ts";
 
-export const metricPageFile: string = join(root, "docs", "guide", "metrics.md");
+export const metricPageFile: string = join(root, "docs", "reference", "metrics.md");
 
 const head = `<!-- deno-fmt-ignore-file -->
 <!-- Made by scripts/metric_page.ts -->
 # Metrics
 
-These are the metrics at [\`/metrics\`](operations.md#http). Names and types are Apache's, except for those
+These are the metrics at [\`/metrics\`](../guide/operations.md#http). Names and types are Apache's, except for those
 that begin with \`zoon_\`. \`mntr\` has most of them, with the prefix \`zk_\`. From 3.10 on, Apache adds \`_total\` to
 the name of each counter at \`/metrics\`. Zoon does not, and its alerts and dashboard work with both.
 

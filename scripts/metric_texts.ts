@@ -5,9 +5,9 @@ type Row = readonly [namesBetweenSpaces: string, meaning: string];
 export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
   "Health": [
     ["zoon_role", "1 for the role in which the server serves clients. All are 0 during an election"],
-    ["zoon_sick", "1 for the cause that makes the server [sick](failover.md#a-sick-server)"],
+    ["zoon_sick", "1 for the cause that makes the server [sick](../guide/failover.md#a-sick-server)"],
     ["zoon_disk_error", "1 while the disk refuses txns or snapshots, as when it is full"],
-    ["zoon_digest_differs", "1 for as long as a [digest mismatch](damage.md#a-digest-mismatch) lasts"],
+    ["zoon_digest_differs", "1 for as long as a [digest mismatch](../guide/damage.md#a-digest-mismatch) lasts"],
     ["zoon_worker_digest_differs", "appears while a worker has such a mismatch, and the main process has none"],
     ["digest_mismatches_count", "times that the tree's digest differed from that in a txn or snapshot"],
     ["unrecoverable_error_count", "failures that stop the server"],
@@ -51,9 +51,9 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
     ["znode_count ephemerals_count", "znodes, and the ephemeral ones"],
     ["ttl_node_created_count ttl_node_deleted_count", "TTL znodes created and deleted"],
     ["approximate_data_size", "size of all paths and data"],
-    ["zoon_tree_bytes zoon_max_tree_bytes", "[size of the tree](limits.md), and its limit"],
+    ["zoon_tree_bytes zoon_max_tree_bytes", "[size of the tree](../guide/limits.md), and its limit"],
     ["zoon_tree_full_refused_writes", "writes refused at that limit"],
-    ["zoon_limit_used zoon_limit_max", "use and maximum of each [limit on clients](limits.md#at-a-limit)"],
+    ["zoon_limit_used zoon_limit_max", "use and maximum of each [limit on clients](../guide/limits.md#at-a-limit)"],
     ["zoon_limit_warning", "the use from which that limit is reported"],
     ["zoon_limit_refusals", "requests refused and connections closed at that limit"],
     ["zoon_sequence_numbers_left", "appears once a znode has used half of its sequence numbers"],
@@ -73,7 +73,7 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
     ["dbinittime startup_snap_load_time startup_txns_load_time", "time to load the data, and its two parts"],
     ["startup_txns_loaded", "txns replayed at the start"],
     ["snapshot_error_count snapshot_rate_limited_count restore_error_count restore_rate_limited_count",
-      "[snapshots and restores over HTTP](backup.md#over-http) that failed, or came too often"],
+      "[snapshots and restores over HTTP](../guide/backup.md#over-http) that failed, or came too often"],
   ],
   "Members": [
     ["quorum_size", "all voters, not the number that a quorum needs"],
@@ -103,6 +103,6 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
     ["unsuccessful_handshake tls_handshake_exceeded", "those that failed, and those refused at the limit"],
     ["non_mtls_local_conn_count non_mtls_remote_conn_count", "connections without a client certificate"],
     ["ensemble_auth_success ensemble_auth_fail ensemble_auth_skip",
-      "clients that [named](security.md#clients-of-another-ensemble) this ensemble, another one, or none"],
+      "clients that [named](../guide/security.md#clients-of-another-ensemble) this ensemble, another one, or none"],
   ],
 };

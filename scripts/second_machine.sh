@@ -11,7 +11,7 @@ Needs Debian or Ubuntu with mmdebstrap, npm and git, and free ports 2181 to 2183
 
   start      \"npm start\" and the installs of the README and the guide, as the ordinary user
   test       \"npm test\" as that user, in a copy without .git and without git. It has only 127.0.0.1,
-             a TMPDIR with noexec, and a wrong value in each variable of docs/guide/environment.md
+             a TMPDIR with noexec, and a wrong value in each variable of docs/reference/environment.md
   release    \"npm run release\" as that user, and a try of its files
   workflow   \".ci/install\" and the tests that depend on the machine's programs, as root.
              The tests get the same wrong variables
@@ -30,7 +30,7 @@ url_here() {
 with_wrong_variables() {
   local settings
   # The tests need the three variables that are left out.
-  mapfile -t settings < <(grep -oE '`[A-Z_][A-Z0-9_]+(…)?[`=]' docs/guide/environment.md |
+  mapfile -t settings < <(grep -oE '`[A-Z_][A-Z0-9_]+(…)?[`=]' docs/reference/environment.md |
     sed -E 's/…/X/; s/^`(.*).$/\1=wrong/' | grep -vE '^(PATH|HOME|TMPDIR)=')
   env "${settings[@]}" FORCE_COLOR=1 NODE_ENV=production TZ=Asia/Kathmandu LC_ALL=POSIX "$@"
 }

@@ -155,9 +155,10 @@ test("advice names only commands, flags and parts of the manual that exist", () 
   const files = patterns.flatMap((pattern) => [...new Bun.Glob(pattern).scanSync(root)]);
   expect(files).toContain(join("packaging", "monitoring", "alerts.yml"));
   const wrong = files.flatMap((file) =>
-    findWrongAdvice(readAdvice(file), !/^docs.(?!guide)|flag_guesses/.test(file)).map((each) =>
-      `${file}: ${each}`
-    )
+    findWrongAdvice(
+      readAdvice(file),
+      !/^docs.(?!guide|reference.(?!client|recipes|testing))|flag_guesses/.test(file),
+    ).map((each) => `${file}: ${each}`)
   );
   expect(wrong).toEqual([]);
 });

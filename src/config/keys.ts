@@ -28,7 +28,7 @@ export const knownKeys = {
   ...keysWithoutEffect,
 };
 
-/** The keys, grouped by the headings of docs/guide/keys.md. */
+/** The keys, grouped by the headings of docs/reference/keys.md. */
 export const keySections: Readonly<Record<string, object>> = {
   "Clients": clientKeys,
   "Znodes": znodeKeys,

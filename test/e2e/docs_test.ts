@@ -3,16 +3,17 @@
  * `examplesOf` says which blocks are run. Each page has three servers of its own. TypeScript runs with the
  * sources of the package, shell commands in the directory of that ensemble.
  */
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { afterAll, describe, expect, test } from "bun:test";
 import { runProcessSync, startProcess } from "../kit/processes/process.ts";
 import { makeTempDir } from "../kit/processes/temporary.ts";
 import { patientFlags, zoonBinary } from "../kit/processes/zoon.ts";
+import { isMarkdown, locatePage } from "../../cli/setup/guide/page_paths.ts";
+import { listPages } from "../../cli/setup/guide/read_pages.ts";
 import { examplesOf, matches, programOf } from "./docs_examples.ts";
 
 const root = resolve(import.meta.dir, "../..");
-const guide = join(root, "docs", "guide");
 // Inside the repository, where its tsconfig.json says what "zoon" is.
 const scratch = makeTempDir(join(root, ".cache"));
 
@@ -34,9 +35,7 @@ async function startServers(directory: string, flags: readonly string[]): Promis
   return { address: JSON.parse(ready).connectionString, stop: () => child.stop() };
 }
 
-const pages = readdirSync(guide).filter((name) => name.endsWith(".md")).sort().map((name) =>
-  join(guide, name)
-);
+const pages = listPages().filter(isMarkdown).map((name) => join(root, locatePage(name)));
 /** Programs of all pages. */
 const files: string[] = [];
 for (const path of [join(root, "README.md"), ...pages]) {

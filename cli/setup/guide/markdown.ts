@@ -42,22 +42,29 @@ function getHeadingLevel({ type }: Element): number {
   return /^h\d$/.test(type) ? Number(type[1]) : Infinity;
 }
 
+/** True if the text of these elements has all the terms, in any case. */
+function containsTerms(parts: readonly Element[], terms: readonly string[]): boolean {
+  const text = parts.map(extractText).join(" ").replaceAll("\n", " ").toLowerCase();
+  return terms.every((term) => text.includes(term.toLowerCase()));
+}
+
+/** @returns How many headings of a page have all the terms. */
+export function countMatchingHeadings(blocks: readonly Element[], terms: readonly string[]): number {
+  return blocks.filter((block) => getHeadingLevel(block) < Infinity && containsTerms([block], terms)).length;
+}
+
 /**
  * Selects what has all the terms, in any case: whole sections if their heading has them, else the text of a
  * section and single rows of its tables. Terms that spell the anchor of a heading select only that section.
  */
 export function selectBlocks(blocks: readonly Element[], terms: readonly string[]): Element[] {
-  const wanted = terms.map((term) => term.toLowerCase());
-  const hasTerms = (...parts: readonly Element[]) => {
-    const text = parts.map(extractText).join(" ").replaceAll("\n", " ").toLowerCase();
-    return wanted.every((term) => text.includes(term));
-  };
+  const hasTerms = (...parts: readonly Element[]) => containsTerms(parts, terms);
   const findEnd = (start: number, level: number) => {
     const end = blocks.findIndex((block, at) => at > start && getHeadingLevel(block) <= level);
     return end < 0 ? blocks.length : end;
   };
   const linked = blocks.findIndex((block) =>
-    getHeadingLevel(block) > 1 && block.props.id === wanted.join("-")
+    getHeadingLevel(block) > 1 && block.props.id === terms.join("-").toLowerCase()
   );
   if (linked >= 0) return blocks.slice(linked, findEnd(linked, getHeadingLevel(blocks[linked])));
 

@@ -2,6 +2,8 @@
 
 /** The pages outside docs/guide. One that is not Markdown is a file to install, and is printed unchanged. */
 export const otherPages: ReadonlyMap<string, string> = new Map([
+  ...["environment", "exit-codes", "json", "keys", "metrics"]
+    .map((name) => [name, `docs/reference/${name}.md`] as const),
   ["changelog", "CHANGELOG.md"],
   ["zoon.service", "packaging/systemd/zoon.service"],
   ["alerts.yml", "packaging/monitoring/alerts.yml"],

@@ -4,7 +4,14 @@ import { writeOut } from "../../lib/kit/output.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { chooseStyler, type Paint, supportsCursorMovement } from "../../lib/kit/text/style.ts";
 import { fitText, getHelpWidth, wrapText } from "../../lib/kit/text/wrap_text.ts";
-import { extractText, listElements, listRows, parsePage, selectBlocks } from "./markdown.ts";
+import {
+  countMatchingHeadings,
+  extractText,
+  listElements,
+  listRows,
+  parsePage,
+  selectBlocks,
+} from "./markdown.ts";
 import { findPage, isMarkdown } from "./page_paths.ts";
 import { guideCommand, PageRenderer } from "./page_renderer.ts";
 import type { Manual } from "./read_pages.ts";
@@ -73,10 +80,16 @@ export function renderPage(name: string, terms: readonly string[], width: number
   return new PageRenderer(name, paint).render(blocks, width);
 }
 
-/** @returns A message suffix listing the commands for other pages that contain the terms; "" if none does. */
+/**
+ * @returns A message suffix listing the commands for other pages that contain the terms; "" if none does.
+ *   Pages whose headings contain them come first.
+ */
 function suggestOtherPages(terms: readonly string[]): string {
-  const calls = markdownPages.filter((name) => selectBlocks(parsePage(pages[name]), terms).length > 0)
-    .map((name) => `\n  ${guideCommand} ${name} ${terms.map(quoteForShell).join(" ")}`);
+  const calls = markdownPages.map((name) => ({ name, page: parsePage(pages[name]) }))
+    .filter(({ page }) => selectBlocks(page, terms).length > 0)
+    .map(({ name, page }) => ({ name, headings: countMatchingHeadings(page, terms) }))
+    .sort((one, other) => other.headings - one.headings)
+    .map(({ name }) => `\n  ${guideCommand} ${name} ${terms.map(quoteForShell).join(" ")}`);
   return calls.length === 0 ? "" : `. Found in:${calls.join("")}`;
 }
 

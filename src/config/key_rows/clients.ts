@@ -78,7 +78,7 @@ export const clientKeys = {
   "multiRead.maxResponseBytes": defineSetting(javaLong({ unit: bytes }), {
     default: 0,
     about: "maximum size of a multiRead's data and names; 0 applies only the [limit for all " +
-      "replies](limits.md#memory)",
+      "replies](../guide/limits.md#memory)",
   }),
   // Java accepts any value for these two keys.
   "java.net.preferIPv6Addresses": defineSetting(

@@ -81,14 +81,15 @@ export const diskKeys = {
   }),
   "autopurge.purgeInterval": defineSetting(markFileOnly(hours), {
     default: 3_600_000,
-    about: "time between two [purges](operations.md#disk)",
+    about: "time between two [purges](../guide/operations.md#disk)",
   }),
   "autopurge.snapRetainCount": defineSetting(markFileOnly(decimalInteger()), {
     default: 3,
     about: "number of snapshots a purge keeps; a value below 3 counts as 3",
   }),
   "autopurge.snapRetainDays": defineSetting(markFileOnly(decimalInteger({ min: 0 })), {
-    about: "also keep the files that [history and undelete](look-back.md) need for this many days. " +
+    about:
+      "also keep the files that [history and undelete](../guide/look-back.md) need for this many days. " +
       "Only Zoon has this key",
   }),
 };

@@ -48,7 +48,7 @@ export const loginKeys = {
     about: "hash algorithm of the scheme `digest`; must be the same on all servers",
   }),
   "DigestAuthenticationProvider.superDigest": defineSetting(nonEmptyText("super:<base64 of SHA-1>"), {
-    about: "[the super user](security.md#the-super-user), by password",
+    about: "[the super user](../guide/security.md#the-super-user), by password",
   }),
   "X509AuthenticationProvider.superUser": defineSetting(nonEmptyText("the subject of a certificate"), {
     about: "the super user, by certificate",

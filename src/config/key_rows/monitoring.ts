@@ -22,7 +22,7 @@ export const monitoringKeys = {
   "audit.enable": defineSetting(flag, { default: false, about: "log who changed what" }),
   "admin.enableServer": defineSetting(flag, {
     defaultText: "off, unless a key below sets a port, an address or TLS",
-    about: "open the [AdminServer's HTTP port](operations.md#http)",
+    about: "open the [AdminServer's HTTP port](../guide/operations.md#http)",
   }),
   "admin.serverPort": defineSetting(javaInteger({ min: 0, max: 65535 }), {
     default: 8080,
@@ -52,7 +52,8 @@ export const monitoringKeys = {
     about: "minimum time between two restores",
   }),
   "metricsProvider.className": defineSetting(metricsProvider, {
-    about: "[the class for Prometheus](operations.md#http) opens a port for metrics. Others have no effect",
+    about:
+      "[the class for Prometheus](../guide/operations.md#http) opens a port for metrics. Others have no effect",
   }),
   "metricsProvider.httpPort": defineSetting(port, { default: 7000, about: "port for Prometheus" }),
   "metricsProvider.httpHost": defineSetting(text, {

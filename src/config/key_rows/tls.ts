@@ -104,7 +104,7 @@ function defineCommonTlsKeys<Prefix extends string>(prefix: Prefix, clientKeySto
       ...defineStoreKeys("client.keyStore", clientKeyStore, "`keyStore.location`"),
       ...defineStoreKeys(
         "server.trustStore",
-        "certificate authorities trusted for incoming connections; see [single usage](security.md#certificates-with-a-single-usage)",
+        "certificate authorities trusted for incoming connections; see [single usage](../guide/security.md#certificates-with-a-single-usage)",
         "`trustStore.location`",
       ),
       protocol: defineSetting(versions, { about: "versions of TLS, if `enabledProtocols` is not set" }),

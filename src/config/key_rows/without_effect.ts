@@ -34,7 +34,7 @@ export const keysWithoutEffect = {
     electionAlg: markFileOnly(defineAlwaysOnKey(oneOf({ "3": 3 }))),
   }),
   ...describeApacheOnlyKeys(
-    "followers pass txns on to observers; see [Migrating](migrating.md#an-ensemble-without-downtime)",
+    "followers pass txns on to observers; see [Migrating](../guide/migrating.md#an-ensemble-without-downtime)",
     {
       observerMasterPort: markFileOnly(defineNoEffectKey(port, 0)),
       "observerMaster.sizeLimit": defineNoEffectKey(javaInteger({ unit: bytes }), 33_554_432),

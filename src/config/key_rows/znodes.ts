@@ -18,12 +18,14 @@ export const znodeKeys = {
   }),
   maxMemoryBytes: defineSetting(size, {
     defaultText: "the memory of the container or machine",
-    about: "the [memory](limits.md#memory) that the server divides among its tree and queues. Only " +
+    about:
+      "the [memory](../guide/limits.md#memory) that the server divides among its tree and queues. Only " +
       "Zoon has this key",
   }),
   maxTreeBytes: defineSetting(size, {
     defaultText: "derived from the memory",
-    about: "the leader refuses writes that make [the tree larger](limits.md#size-of-the-tree) than " +
+    about:
+      "the leader refuses writes that make [the tree larger](../guide/limits.md#size-of-the-tree) than " +
       "this. Only Zoon has this key",
   }),
   "znode.container.checkIntervalMs": defineSetting(markJavaOnly(javaInteger({ min: 1, unit: ms })), {

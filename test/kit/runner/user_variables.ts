@@ -16,7 +16,7 @@ const toolVariables = [
 
 /** @returns The variables that the guide lists. A name that ends with `…` stands for all that begin so. */
 export function listZoonVariables(): string[] {
-  const page = readFileSync(join(root, "docs", "guide", "environment.md"), "utf8");
+  const page = readFileSync(join(root, "docs", "reference", "environment.md"), "utf8");
   return [...page.matchAll(/`([A-Z_][A-Z\d_]+…?)[`=]/g)].map(([, name]) => name)
     .filter((name) => !needed.includes(name));
 }

@@ -1,5 +1,5 @@
 /**
- * The promises of `zoon watch` in docs/guide/scripts.md, with a server in memory. The test decides when a run
+ * The promises of `zoon watch` in docs/guide/locks.md, with a server in memory. The test decides when a run
  * of the command ends, and when time passes.
  */
 import { afterEach, beforeEach, expect, jest, spyOn, test } from "bun:test";

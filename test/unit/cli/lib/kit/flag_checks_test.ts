@@ -131,7 +131,7 @@ test.each([
 
 slowTest("no example of the manual or of the help gets a warning", async () => {
   const root = join(import.meta.dir, "../../../../..");
-  const files = globSync(["README.md", "docs/guide/*.md", "cli/**/command.ts"], { cwd: root });
+  const files = globSync(["README.md", "docs/{guide,reference}/*.md", "cli/**/command.ts"], { cwd: root });
   const examples = files.flatMap((file) =>
     readFileSync(join(root, file), "utf8").match(/(?<=^(?: +\$ )?zoon )[^|&`\n]+/gm) ?? []
   );

@@ -143,6 +143,10 @@ describe("the manual", () => {
     expect(() => renderPage("constructor", [], 80, plain)).toThrow("the manual has no page constructor");
   });
 
+  test("lists first the pages whose headings have the word", () => {
+    expect(() => renderPage("quorum", [], 80, plain)).toThrow("Found in:\n  zoon help guide damage quorum\n");
+  });
+
   test("opens with and without the word guide", () => {
     expect(toGuideArguments(["guide", "keys", "x"])).toEqual(["help guide", "keys", "x"]);
     expect(toGuideArguments(["exit-codes"])).toEqual(["help guide", "exit-codes"]);
