@@ -9,11 +9,15 @@ import {
 import type { CreateOptions, DataInput, TransactionResult } from "../client/types.ts";
 import type { Transaction } from "../client/zookeeper.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import { Deadline } from "./_deadline.ts";
 import type { OwnNode } from "./_own_znode.ts";
 import type { RecipeSession } from "./_session.ts";
 import { findEndReason, restShare, type SessionLeaseHost } from "./_session_lease.ts";
 import { LockLostError, type LossReason, NotHeldError } from "./errors.ts";
 import type { CheckableLock, HoldOptions } from "./lock.ts";
+
+/** Longest wait for a server to say that an operator has ended the session, in ms. */
+const reconnectMs = 1_000;
 
 /**
  * A lock that is held by one znode. It ends when the znode is deleted, or when the session may have expired.
@@ -76,28 +80,39 @@ export class Holding implements CheckableLock, SessionLeaseHost {
     );
   }
 
-  async findLoss(): Promise<LockLostError | null> {
-    const why = await this.#findLossReason();
+  async findLoss(signal?: AbortSignal): Promise<LockLostError | null> {
+    const why = await this.#findLossReason(signal);
     return why === null || why === "closed" ? null : new LockLostError(this.path, why);
   }
 
-  async #findLossReason(): Promise<LossReason | null> {
-    const { zk } = this.#session;
+  async #findLossReason(signal: AbortSignal | undefined): Promise<LossReason | null> {
+    const { zk, clock, lease } = this.#session;
     if (this.#isReleased) return null;
     if (this.#node.isGone) return "deleted";
     if (this.#why !== null && this.#why !== "released" && this.#why !== "disconnected") return this.#why;
-    if (this.held) {
-      // The session lives, so only a delete by another client is in question. That is not worth waiting for
-      // the end of an outage.
-      return zk.state === "connected" ? await this.#askServer().catch(() => null) : null;
-    }
+    if (clock.monotonicMs() < lease.endMs) return await this.#findLossWithinLease(lease.endMs);
     try {
-      return await this.#session.retryUntilAnswered(() => this.#askServer());
+      using deadline = new Deadline(clock, { signal }, "lock", this.path);
+      return await deadline.race(this.#session.retryUntilAnswered(() => this.#askServer()));
     } catch (error) {
       // A server refuses `exists` only for a znode that exists.
       if (error instanceof NoAuthError) return null;
       return findEndReason(zk) ?? "disconnected";
     }
+  }
+
+  /**
+   * The session cannot have timed out. Another client may have deleted the znode, or an operator may have
+   * ended the session. That is worth one request or a reconnect, but not waiting for the end of an outage.
+   */
+  async #findLossWithinLease(leaseEndMs: number): Promise<LossReason | null> {
+    const { zk, clock } = this.#session;
+    const answer = zk.state === "connected" ? await this.#askServer().catch(() => undefined) : undefined;
+    if (answer !== undefined) return answer;
+    const waitMs = Math.min(reconnectMs, leaseEndMs - clock.monotonicMs());
+    if (waitMs <= 0) return null;
+    await zk.connected(waitMs).catch(() => {});
+    return zk.state === "expired" ? "expired" : null;
   }
 
   async #askServer(): Promise<"deleted" | null> {

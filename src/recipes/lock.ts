@@ -50,9 +50,10 @@ export interface CheckableLock extends Lock {
    * Finds out whether the lock's znode was missing at the time of the call. Never rejects. If the lock is
    * `held`, the question is sent at once and never repeated, so a release may follow without waiting.
    *
+   * @param signal Ends the wait for a server if the session may have expired. The lock then counts as lost.
    * @returns Null if nobody else can have had the lock, or if this client has released it or was closed.
    */
-  findLoss(): Promise<LockLostError | null>;
+  findLoss(signal?: AbortSignal): Promise<LockLostError | null>;
 }
 
 /** Options for holding a lock. */
@@ -152,7 +153,7 @@ export abstract class Lockable {
       const handle = noteWatching(lock);
       const result = await runInScope(this.scopesOf(lock), () => work(handle.lock));
       if (handle.isWatched) return result;
-      const loss = lock.findLoss();
+      const loss = lock.findLoss(options.signal);
       // The next holder need not wait for the answer.
       if (lock.held) void lock.release();
       const error = await loss;
@@ -200,7 +201,7 @@ export abstract class Lockable {
     }
     // Only the outer call releases the lock.
     const shared = wrapLock(lock, { release: () => Promise.resolve() });
-    return Object.assign(shared, { findLoss: () => lock.findLoss() });
+    return Object.assign(shared, { findLoss: (signal?: AbortSignal) => lock.findLoss(signal) });
   }
 }
 

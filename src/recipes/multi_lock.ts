@@ -110,8 +110,8 @@ class LockSet implements CheckableLock {
     return new GuardedTransaction(this.#zk.multi(), this.#locks.map(({ path }) => path), end);
   }
 
-  async findLoss(): Promise<LockLostError | null> {
-    const losses = await Promise.all(this.#locks.map((lock) => lock.findLoss()));
+  async findLoss(signal?: AbortSignal): Promise<LockLostError | null> {
+    const losses = await Promise.all(this.#locks.map((lock) => lock.findLoss(signal)));
     return losses.find((loss) => loss !== null) ?? null;
   }
 

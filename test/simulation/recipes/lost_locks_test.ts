@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, test } from "bun:test";
 import { provideAsyncContext } from "../../../src/client/async_context.ts";
 import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
+import { RecipeSession } from "../../../src/recipes/_session.ts";
 import { LockLostError } from "../../../src/recipes/errors.ts";
 import type { Lock, Lockable, LockOptions } from "../../../src/recipes/lock.ts";
 import { MultiLock } from "../../../src/recipes/multi_lock.ts";
@@ -18,7 +19,7 @@ type MakeLock = (zk: ZooKeeper, options?: LockOptions) => Lockable;
 const makeMutex: MakeLock = (zk, options) => new Mutex(zk, "/lock", options);
 
 /** Begins a `run()`. Its `work` calls `use`, and returns "done" once the test calls `endWork`. */
-function begin(make = makeMutex, use: (lock: Lock) => unknown = () => {}) {
+function begin(make = makeMutex, use: (lock: Lock) => unknown = () => {}, signal?: AbortSignal) {
   const stage = new RecipeStage();
   const [holder, other] = [stage.actor({ servers: [1] }), stage.actor({ servers: [2] })];
   const gate = Promise.withResolvers<void>();
@@ -29,7 +30,7 @@ function begin(make = makeMutex, use: (lock: Lock) => unknown = () => {}) {
       await gate.promise;
       await use(lock);
       return "done";
-    })
+    }, { signal })
   );
   stage.until("the work to begin", () => path !== "");
   const endWork = () => void holder.do(() => gate.resolve());
@@ -38,6 +39,11 @@ function begin(make = makeMutex, use: (lock: Lock) => unknown = () => {}) {
     holder,
     run,
     endWork,
+    cutUntilLeaseEnds() {
+      const { clock, lease } = RecipeSession.of(holder.zk);
+      holder.cut();
+      stage.until("the lease to end", () => clock.monotonicMs() >= lease.endMs);
+    },
     deleteZnode: () => stage.result(other.do((zk) => zk.delete(path))),
     /** Ends the work. @returns The result of `run()`, or why it has lost the lock. */
     finish(): string {
@@ -78,10 +84,25 @@ describe.each<[string, MakeLock]>([
     expect(finish()).toBe("deleted");
   });
 
+  test("rejects if an operator has ended the session while the program was blocked within its lease", () => {
+    const { stage, holder, endWork, finish } = begin(make);
+    const { process, running } = stage.leader;
+    const caller = { authorization: "digest super:any" };
+    let isEnded = false;
+    holder.process.pause();
+    endWork();
+    process!.take(
+      "io",
+      () => running!.admin.sessions.expire(holder.zk.sessionId, caller, () => isEnded = true),
+    );
+    stage.until("the end of the session", () => isEnded);
+    holder.process.resume();
+    expect(finish()).toBe("expired");
+  });
+
   test("resolves after an outage that the session survives", () => {
-    const { stage, holder, run, endWork, finish } = begin((zk) => make(zk, { strict: true }));
-    holder.cut();
-    stage.until("the connection to end", () => holder.zk.state === "disconnected");
+    const { stage, holder, run, cutUntilLeaseEnds, endWork, finish } = begin(make);
+    cutUntilLeaseEnds();
     endWork();
     expect([stage.pass(20), run.isOver][1]).toBe(false);
     holder.heal();
@@ -89,11 +110,30 @@ describe.each<[string, MakeLock]>([
   });
 });
 
-test("run() does not wait for a server if the lock is still held", () => {
-  const { stage, holder, finish } = begin();
+test.each([false, true])("run() resolves during an outage if the lease is valid; strict: %p", (strict) => {
+  const { stage, holder, finish } = begin((zk) => makeMutex(zk, { strict }));
   stage.server(1).kill();
   stage.until("the connection to end", () => holder.zk.state === "disconnected");
   expect([finish(), holder.zk.state]).toEqual(["done", "disconnected"]);
+});
+
+test("the signal of run() ends its wait for a server", () => {
+  const stop = new AbortController();
+  const { stage, holder, cutUntilLeaseEnds, endWork, finish } = begin(makeMutex, () => {}, stop.signal);
+  cutUntilLeaseEnds();
+  endWork();
+  stage.pass(20);
+  holder.do(() => stop.abort());
+  expect(finish()).toBe("disconnected");
+});
+
+test.each([false, true])("run() resolves if its signal aborts during work; with close(): %p", (closes) => {
+  const stop = new AbortController();
+  const { holder, finish } = begin(makeMutex, () => {
+    stop.abort();
+    return closes && holder.zk.close();
+  }, stop.signal);
+  expect(finish()).toBe("done");
 });
 
 test("run() resolves if the replies to its check and its release are lost", () => {
