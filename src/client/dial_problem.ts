@@ -5,6 +5,8 @@ export const doesNotAnswer = "does not answer";
 
 const untrusted = "its certificate is signed by an authority that is not trusted";
 const refusesCertificate = "does not accept this client's certificate, or needs one";
+const resets =
+  "reset the connection: it has too many connections (see its log), or this is not its client port";
 
 /** The message for each network or TLS error code. */
 const problems: Readonly<Record<string, string>> = {
@@ -16,8 +18,8 @@ const problems: Readonly<Record<string, string>> = {
   ENETUNREACH: "no route to host",
   EADDRNOTAVAIL: "no local address or port is available for the connection",
   EAFNOSUPPORT: "this machine has no IPv6",
-  ECONNRESET:
-    "reset the connection: it has too many connections (see its log), or this is not its client port",
+  ECONNRESET: resets,
+  EPIPE: resets,
   ERR_SSL_WRONG_VERSION_NUMBER: "does not speak TLS at this port",
   CERT_HAS_EXPIRED: "its certificate has expired",
   CERT_NOT_YET_VALID: "its certificate is not yet valid",

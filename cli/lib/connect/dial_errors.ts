@@ -8,9 +8,12 @@ export function isRefused(error: Error): boolean {
     codes.every((code) => code === "ECONNREFUSED" || code === "ENETUNREACH");
 }
 
-/** @returns True if a server accepted the connection and then reset it. */
+/**
+ * @returns True if a server accepted the connection and then reset it. The code is EPIPE if its FIN came
+ *   first, as with Apache at `maxClientCnxns`.
+ */
 export function isReset(error: Error): boolean {
-  return splitByAddress(error).some((each) => getErrorCode(each) === "ECONNRESET");
+  return splitByAddress(error).some((each) => ["ECONNRESET", "EPIPE"].includes(getErrorCode(each)));
 }
 
 /** @returns True if either side rejected the TLS handshake, so a retry would fail the same way. */

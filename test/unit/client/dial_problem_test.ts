@@ -28,6 +28,7 @@ test.each([
   ["ECONNREFUSED", "ETIMEDOUT", false, false],
   ["ENETUNREACH", "ENETUNREACH", false, false],
   ["ECONNREFUSED", "ECONNRESET", false, true],
+  ["ECONNREFUSED", "EPIPE", false, true],
 ])("%s and %s: refused %p, reset %p", (first, second, refused, reset) => {
   const error = failBoth(first, second);
   expect([isRefused(error), isReset(error)]).toEqual([refused, reset]);
