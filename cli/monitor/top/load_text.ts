@@ -3,6 +3,7 @@ import type { Paint } from "../../lib/kit/text/style.ts";
 import { type Column, formatTableLines, truncateToWidth } from "../../lib/kit/text/table.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { wrapText } from "../../lib/kit/text/wrap_text.ts";
+import { groupByRemedy } from "../../lib/status/finding.ts";
 import { explainSickness } from "../../lib/status/server_status.ts";
 import type { EnsembleLoad, ServerLoad } from "./load.ts";
 
@@ -61,14 +62,17 @@ export function formatLoadScreen(
   const head = `${formatCountOrDash(load.requestsPerSecond)} requests/s  ` +
     `${formatCountOrDash(load.writesPerSecond)} writes/s  ` +
     `${formatCountOrDash(znodes)} znodes  ${formatCountOrDash(watches)} watches`;
+  const problems = load.servers.flatMap(({ server, problem, sickness }) =>
+    [problem, sickness && explainSickness(sickness)].filter((text) => text !== undefined)
+      .map((seen) => ({ where: server, seen }))
+  );
   const lines = [
     truncateToWidth(head, width),
     "",
     ...formatTableLines(serverColumns, load.servers.map(buildServerRow), { width, paint }),
-    ...load.servers.flatMap(({ server, problem, sickness }) =>
-      [problem, sickness && explainSickness(sickness)].filter((text) => text !== undefined)
-        .flatMap((text) => wrapText(`${server}: ${showText(text)}`, width))
-    ).map((line) => truncateToWidth(line, width)),
+    ...groupByRemedy(problems).flat()
+      .flatMap(({ where, seen }) => wrapText(`${where}: ${showText(seen)}`, width))
+      .map((line) => truncateToWidth(line, width)),
     ...notes.flatMap((note) => wrapText(note, width)),
   ];
   // Each table needs an empty line and a line of titles. The requests get two thirds of the other rows, and

@@ -85,7 +85,7 @@ test.each([
     expect(text).toContain(`${servers.replace(",", ", ")}: ${seen}`);
   }
   const top = await runZoon(["top", "-s", servers, "--timeout", "60s", "--interval", "100ms"]);
-  expect([top.code, top.out]).toEqual([1, expect.stringContaining(seen)]);
+  expect([top.code, top.out.replace(/\s+/g, " ").split(seen).length - 1]).toEqual([1, 1]);
 });
 
 test("a dataDir in /tmp is a finding, also where /tmp is a link", async () => {
