@@ -56,8 +56,7 @@ const flagRows = {
   socket: { value: text("path") },
   words: { value: text("path") },
   "snapshot-dir": { value: directory },
-  "print-deleted": { value: text("path") },
-  at: { value: { name: "zxid", kind: "number", read: Number } },
+  "print-deleted": {},
 } satisfies FlagRows;
 
 export type ConsoleFlags = ClientFlags & FlagValues<typeof flagRows>;
@@ -68,11 +67,11 @@ export function defineConsoleCommand() {
     .description("Show znodes, servers and locks in the browser.")
     .addHelpText("after", more)
     .action(async (flags) => {
-      // With --print-deleted, this is the subprocess of a console: it prints a deleted subtree and exits.
-      const { printDeleted: path, logDir: logs, snapshotDir: snapshots = logs } = flags;
-      if (path !== undefined && logs !== undefined && snapshots !== undefined) {
-        const { printDeletedSubtree } = await import("./deleted_subtree.ts");
-        return printDeletedSubtree(path, flags.at, { logs, snapshots });
+      // With --print-deleted, this is the subprocess of a console: it prints deleted znodes and exits.
+      const { printDeleted, logDir: logs, snapshotDir: snapshots = logs } = flags;
+      if (printDeleted && logs !== undefined && snapshots !== undefined) {
+        const { printDeletedZnodes } = await import("./deleted_subtree.ts");
+        return await printDeletedZnodes({ logs, snapshots });
       }
       const { runConsole } = await import("./run.ts");
       process.exitCode = await runConsole(flags);

@@ -7,7 +7,7 @@ import { askLauncher } from "../lib/local_ensemble/control_client.ts";
 import { CliError, isWrongUsage } from "../lib/kit/errors.ts";
 import type { ConsoleSession } from "./console_session.ts";
 import type { SiteOptions } from "./console_site.ts";
-import { WriteError } from "./dry_run.ts";
+import { type WriteContext, WriteError } from "./dry_run.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import type { EnsembleWatch } from "./ensemble_watch.ts";
 import { Stage } from "./happenings.ts";
@@ -20,7 +20,7 @@ import { search } from "./search.ts";
 import { readSession, readWatchers } from "./sessions.ts";
 import { listPathsWithPrefix } from "./path_completion.ts";
 import { readRows } from "./tree_rows.ts";
-import { preview, write, type WriteContext, writeRequest, znodePath } from "./write_requests.ts";
+import { preview, write, writeRequest, znodePath } from "./write_requests.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 import { readDetails } from "./znode_details.ts";
 import { listDeletedZnodes, type LogSource, readHistory } from "./znode_history.ts";
@@ -128,6 +128,7 @@ export class ConsoleService {
           client: session.getOrOpen().client,
           signal: request.signal,
           findLogs: () => this.#locateLogs(),
+          hasLogs: this.#options.hello.hasHistory,
           readRights: () => session.readRights(),
         };
         if (route === "POST /api/preview") return await preview(context, change);

@@ -2,20 +2,22 @@
 import { ZkError, type ZooKeeper } from "../../mod.ts";
 import { isOutcomeUnknown } from "../lib/kit/error_text.ts";
 import { CliError, failure } from "../lib/kit/errors.ts";
+import { hex } from "../lib/kit/text/hex.ts";
 import { formatCount } from "../lib/kit/text/quantities.ts";
 import { dropNestedPaths } from "../lib/subtrees/nested_paths.ts";
 import { formatShortList } from "../lib/subtrees/plans/plan_text.ts";
 import { checkDeletable, deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { walk } from "../lib/subtrees/walk.ts";
-import { type DryRun, WriteError } from "./dry_run.ts";
+import { type DryRun, type WriteContext, WriteError } from "./dry_run.ts";
 import type { Deletion, WriteRequest } from "./messages.ts";
+import { findWayBack } from "./way_back.ts";
 
 /** Znodes below the roots may go and return. No new path may come, except an ephemeral in place of one. */
 export async function runDeleteDry(
-  client: ZooKeeper,
+  context: WriteContext,
   change: Extract<WriteRequest, { op: "deleteAll" }>,
-  signal: AbortSignal,
 ): Promise<DryRun> {
+  const { client, signal } = context;
   const paths = dropNestedPaths(change.paths);
   if (paths.includes("/")) throw failure("The root cannot be deleted. Delete its children instead.");
   const ephemerals: string[] = [];
@@ -38,26 +40,35 @@ export async function runDeleteDry(
   const warnings = ephemerals.length === 0
     ? []
     : [`Ephemeral znodes cannot be put back: ${formatShortList(ephemerals)}`];
-  const restorable = paths.filter((path) => !ephemerals.includes(path));
-  const deletion = { paths, restorable, at: client.lastZxid, warnings };
+  const lasting = paths.filter((path) => !ephemerals.includes(path));
+  const wayBack = await findWayBack(context, lasting, znodes - ephemerals.length);
   return {
     znodes,
-    warnings,
+    warnings: [...warnings, ...wayBack.warnings],
     seen: `${znodes}:${hashes.join()}`,
-    deletion,
     isCoveredBy(seen) {
       const [count, list = ""] = seen.split(":");
       return znodes <= Number(count) && new Set(hashes).isSubsetOf(new Set(list.split(",")));
     },
-    apply: () =>
-      deleteInTurn(
+    async apply({ onDeletion }) {
+      const deletion = {
+        paths,
+        // A delete that stops halfway may be undone although the whole could not.
+        restorable: context.hasLogs ? lasting : [],
+        session: hex(client.sessionId),
+        firstZxid: client.lastZxid + 1,
+        warnings,
+      };
+      await deleteInTurn(
         client,
         deletion,
         (path, onDeleted) =>
           znodes === 1
             ? client.delete(path, change.version)
             : deleteSubtree(client, path, { signal, onDeleted }),
-      ),
+      );
+      onDeletion({ ...deletion, restorable: wayBack.restorable, lastZxid: client.lastZxid });
+    },
   };
 }
 
@@ -90,7 +101,9 @@ async function deleteInTurn(
       throw new WriteError(
         error instanceof CliError && error.cause instanceof ZkError ? error.cause : error,
         state,
-        touched.length === 0 ? undefined : { ...deletion, paths: touched, restorable },
+        touched.length === 0
+          ? undefined
+          : { ...deletion, paths: touched, restorable, lastZxid: isKnown ? client.lastZxid : undefined },
       );
     }
   }

@@ -1,13 +1,30 @@
 /** What the dry run of a change gives, and how its write fails. */
+import { createHash } from "node:crypto";
+import type { ZooKeeper } from "../../mod.ts";
 import { isOutcomeUnknown } from "../lib/kit/error_text.ts";
 import type { ApplyOptions } from "../lib/subtrees/plans/apply_plan.ts";
 import type { Deletion, Preview } from "./messages.ts";
+import type { PastRights } from "./past_rights.ts";
+import type { LogSource } from "./znode_history.ts";
+
+export interface WriteContext {
+  readonly client: ZooKeeper;
+  readonly signal: AbortSignal;
+  /** Finds the logs from which deleted znodes come back. */
+  findLogs(): Promise<LogSource>;
+  readonly hasLogs: boolean;
+  readRights(): Promise<PastRights>;
+}
 
 export interface DryRun extends Preview {
   /** Replaces the comparison with `seen`. */
   isCoveredBy?(seen: string): boolean;
-  readonly deletion?: Deletion;
-  apply(options: ApplyOptions): Promise<unknown>;
+  apply(options: ApplyOptions & { readonly onDeletion: (deletion: Deletion) => void }): Promise<unknown>;
+}
+
+/** @returns A value for `seen`. */
+export function hashAll(parts: readonly (string | Uint8Array)[]): string {
+  return parts.reduce((hash, part) => hash.update(part).update("\0"), createHash("sha256")).digest("hex");
 }
 
 /** A write has failed after its dry run had passed. So a part of it may be done. */

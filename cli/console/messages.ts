@@ -220,8 +220,10 @@ export type WriteRequest =
   | { readonly op: "deleteAll"; readonly paths: readonly string[]; readonly version?: number }
   /** Copies or moves the whole subtree. */
   | { readonly op: "copy" | "move"; readonly path: string; readonly to: string }
-  /** Restores a subtree as it was at the zxid `at` (default: before its last deletion). */
-  | { readonly op: "undelete"; readonly path: string; readonly at?: number };
+  /** Restores what the last deletion of a subtree removed. */
+  | { readonly op: "undelete"; readonly path: string }
+  /** Restores what a deletion in this console removed. It needs no preview. */
+  | { readonly op: "undo"; readonly deletion: Deletion };
 
 /** The result of a dry run. */
 export interface Preview {
@@ -254,10 +256,13 @@ export interface Failure {
 export interface Deletion {
   /** The roots of the deleted subtrees. */
   readonly paths: readonly string[];
-  /** The roots that were not ephemeral. */
+  /** The roots that the page can put back. */
   readonly restorable: readonly string[];
-  /** The last zxid before the deletion. */
-  readonly at: number;
+  /** The session that deleted them, and the range of its txns. */
+  readonly session: string;
+  readonly firstZxid: number;
+  /** Absent if the outcome is unknown. */
+  readonly lastZxid?: number;
   /** What cannot be restored. */
   readonly warnings: readonly string[];
 }

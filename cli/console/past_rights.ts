@@ -13,7 +13,8 @@ const addresses = new IpAuth();
  * Decides whether a past or future ACL gives this session a permission (default: read). Servers can check
  * only current ACLs.
  *
- * @param ifUnknown The answer if it depends on identities that the server does not report (default: false).
+ * @param ifUnknown The answer if it depends on identities or hashes that the server does not report
+ *   (default: false).
  */
 export type PastRights = (acl: readonly Acl[], perm?: number, ifUnknown?: boolean) => boolean;
 
@@ -34,10 +35,12 @@ export async function readPastRights(
   const others = reported.filter(({ scheme }) => scheme !== "digest");
   if (others.some(({ scheme }) => scheme === "super")) return () => true;
   const ids = [...digests, ...others];
+  // Without the admin permission, a server reports each hash as "x".
+  const mayMatch = ({ scheme, id }: Acl) =>
+    scheme === "digest" ? digests.some((own) => `${own.id.split(":")[0]}:x` === id) : reported.length === 0;
   return (acl, perm = Perms.read, ifUnknown = false) =>
     aclAllows(acl, ids, perm) ||
-    (ifUnknown && reported.length === 0 &&
-      acl.some(({ scheme, perms }) => scheme !== "digest" && perms & perm));
+    (ifUnknown && acl.some((entry) => entry.perms & perm && mayMatch(entry)));
 }
 
 /** @returns True if the ACL lets a client read without a login, from the address of this session. */

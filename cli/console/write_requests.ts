@@ -2,7 +2,6 @@
  * Carries out the changes that the page asks for. A preview and a write both begin with the same dry run, and
  * the write goes on only if that sees what the preview saw.
  */
-import { createHash } from "node:crypto";
 import { z } from "zod";
 import { type Acl, ErrorCode, NoNodeError, Perms, type ZooKeeper } from "../../mod.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
@@ -20,21 +19,17 @@ import { findParent, inheritAcl, readParentAcl } from "../lib/subtrees/inherited
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
 import { hex } from "../lib/kit/text/hex.ts";
-import { formatShortList } from "../lib/subtrees/plans/plan_text.ts";
 import { readSubtree } from "../lib/subtrees/subtree_copy.ts";
 import { applyTransfer, checkMovePaths, checkNewPath, planTransfer } from "../lib/subtrees/transfer.ts";
 import { runDeleteDry } from "./delete_request.ts";
-import { type DryRun, WriteError } from "./dry_run.ts";
-import type { Preview, Written, ZnodeVersion } from "./messages.ts";
+import { type DryRun, hashAll, type WriteContext, WriteError } from "./dry_run.ts";
+import type { Deletion, Preview, Written, ZnodeVersion } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
-import { planUndelete } from "./undelete.ts";
-import type { LogSource } from "./znode_history.ts";
+import { runUndeleteDry, runUndoDry } from "./undelete.ts";
 import { checkDataSize } from "../lib/connect/large_requests.ts";
-import { applyRestore } from "../lib/subtrees/plans/restore_subtree.ts";
 
 /** Maximum number of znodes in one copy: all of them are in memory at once. */
 const copyMax = 100_000;
-const shownMax = 12;
 
 /** Parsing throws the shell's {@link CliError} for an invalid path. */
 export const znodePath = z.string().max(10_000).transform((text) => checkPath(text));
@@ -43,6 +38,7 @@ const path = znodePath;
 const data = z.base64();
 const version = z.int().min(0);
 const czxid = z.string();
+const paths = z.array(path).min(1).max(1_000);
 
 /** The shape of the page's `WriteRequest`. */
 export const writeRequest = z.discriminatedUnion("op", [
@@ -55,36 +51,42 @@ export const writeRequest = z.discriminatedUnion("op", [
     czxid,
     version,
   }),
-  z.object({
-    op: z.literal("deleteAll"),
-    paths: z.array(path).min(1).max(1_000),
-    version: version.optional(),
-  }),
+  z.object({ op: z.literal("deleteAll"), paths, version: version.optional() }),
   z.object({ op: z.enum(["copy", "move"]), path, to: path }),
-  z.object({ op: z.literal("undelete"), path, at: version.optional() }),
+  z.object({ op: z.literal("undelete"), path }),
+  z.object({
+    op: z.literal("undo"),
+    deletion: z.object({
+      paths,
+      restorable: paths,
+      session: z.string().regex(/^0x[\da-f]{1,16}$/),
+      firstZxid: z.int().min(1),
+      lastZxid: z.int().min(0).optional(),
+      warnings: z.array(z.string()),
+    }),
+  }),
 ]).and(z.object({ seen: z.string().optional(), id: z.string().max(100).optional() }));
 
 type Write<Op = string> = z.infer<typeof writeRequest> & { readonly op: Op };
 
-export interface WriteContext {
-  readonly client: ZooKeeper;
-  readonly signal: AbortSignal;
-  /** Finds the logs from which deleted znodes come back. */
-  findLogs(): Promise<LogSource>;
-  readRights(): Promise<PastRights>;
-}
-
 /** @throws {ZkError} @throws {CliError} If its dry run refused it. @throws {WriteError} */
 export async function write(context: WriteContext, change: Write): Promise<Written> {
-  const { seen, isCoveredBy, deletion, apply } = await runDry(context, change);
+  const { seen, isCoveredBy, apply } = await runDry(context, change);
   if (!(isCoveredBy?.(change.seen ?? "") ?? seen === change.seen)) {
-    const way = deletion ? ". If clients keep creating znodes, use the shell's deleteall" : "";
+    const way = change.op === "deleteAll"
+      ? ". If clients keep creating znodes, use the shell's deleteall"
+      : "";
     throw failure(
       `The znodes have changed since the preview. Nothing was written. Review the new preview${way}.`,
     );
   }
   const losses: string[] = [];
-  await apply({ signal: context.signal, onLoss: (loss) => losses.push(loss) }).catch((error) => {
+  let deletion: Deletion | undefined;
+  await apply({
+    signal: context.signal,
+    onLoss: (loss) => losses.push(loss),
+    onDeletion: (done) => deletion = done,
+  }).catch((error) => {
     throw error instanceof WriteError ? error : new WriteError(error);
   });
   return { losses, deletion };
@@ -118,12 +120,14 @@ async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
       return { znodes: 1, warnings, apply: () => client.setAcl(change.path, acl, change.version) };
     }
     case "deleteAll":
-      return await runDeleteDry(client, change, context.signal);
+      return await runDeleteDry(context, change);
     case "copy":
     case "move":
       return await runTransferDry(context, change);
     case "undelete":
-      return await runUndeleteDry(context, change);
+      return await runUndeleteDry(client, await context.findLogs(), change.path, context.signal);
+    case "undo":
+      return await runUndoDry(client, await context.findLogs(), change.deletion, context.signal);
   }
 }
 
@@ -196,32 +200,4 @@ async function runTransferDry(
     seen: hashAll(nodes.map(({ relativePath, stat }) => `${relativePath} ${stat.czxid} ${stat.aversion}`)),
     apply: (options) => applyTransfer(client, transfer, options),
   };
-}
-
-async function runUndeleteDry(
-  { client, findLogs, signal }: WriteContext,
-  change: Write<"undelete">,
-): Promise<DryRun> {
-  const plan = await planUndelete(client, await findLogs(), change, signal);
-  const created = plan.changes.filter((each) => each.action === "create");
-  const existing = plan.changes.filter(({ action }) => action !== "create").map(({ path }) => path);
-  // After a delete that has stopped halfway, the older znodes were never gone.
-  const stats = await Promise.all(existing.map((path) => client.exists(path).catch(() => null)));
-  const kept = existing.filter((_, at) => (stats[at]?.czxid ?? Infinity) > (change.at ?? -1));
-  return {
-    znodes: created.length,
-    paths: created.slice(0, shownMax).map(({ path }) => path),
-    warnings: [
-      ...plan.warnings,
-      ...kept.length === 0
-        ? []
-        : [`These znodes exist again, and are not restored: ${formatShortList([...new Set(kept)])}`],
-    ],
-    seen: hashAll(created.flatMap(({ path, znode }) => [path, znode.data ?? "", JSON.stringify(znode.acl)])),
-    apply: (options) => applyRestore(client, plan, options),
-  };
-}
-
-function hashAll(parts: readonly (string | Uint8Array)[]): string {
-  return parts.reduce((hash, part) => hash.update(part).update("\0"), createHash("sha256")).digest("hex");
 }

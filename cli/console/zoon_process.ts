@@ -13,10 +13,14 @@ export const printedAcl = z.array(
  */
 export async function readJsonLines(
   args: readonly string[],
-  limits: { readonly timeout: number; readonly signal?: AbortSignal },
+  options: { readonly timeout: number; readonly signal?: AbortSignal; readonly stdin?: Uint8Array },
   onLine: (value: unknown) => void,
 ): Promise<{ readonly exitCode: number | null; readonly messages: string }> {
-  await using child = Bun.spawn([...getOwnCommand(), ...args], { stdout: "pipe", stderr: "pipe", ...limits });
+  await using child = Bun.spawn([...getOwnCommand(), ...args], {
+    stdout: "pipe",
+    stderr: "pipe",
+    ...options,
+  });
   const decoder = new TextDecoder();
   let rest = "";
   for await (const chunk of child.stdout) {

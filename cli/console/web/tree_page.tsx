@@ -107,7 +107,6 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
         <Undo
           key={written}
           written={written}
-          hasHistory={abilities.hasHistory}
           onDone={() => setWritten(null)}
         />
       )}

@@ -4,6 +4,7 @@ import { readExactBackup } from "../../lib/server_data/read_backup.ts";
 import { openSessionFromFlags, resolveServers } from "../../lib/connect/client_session.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { restorePath } from "../../lib/subtrees/plans/restore_path.ts";
+import { readOldTree } from "../../lib/subtrees/plans/restore_subtree.ts";
 import { isJsonFile } from "../../lib/subtrees/subtree_json.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { readConnectionString } from "../../lib/connect/server_addresses.ts";
@@ -41,7 +42,7 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   await using client = await openSessionFromFlags(flags);
   await restorePath(
     client,
-    tree,
+    readOldTree(tree),
     { servers, path, to },
     { existing: flags.missing ? "keep" : "replace", deleteOthers: flags.delete === true },
     flags,

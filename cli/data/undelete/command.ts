@@ -4,10 +4,10 @@ import { planFlagRows } from "../../lib/subtrees/plans/plan_flags.ts";
 import { argument, type FlagRows, type FlagValues, text } from "../../lib/kit/command_line/flag_rows.ts";
 
 const more = `
-It finds the last deletion of the znode in the txn logs, loads the state before it, and writes the
-znode and its subtree with their data and ACLs, as ordinary txns. Ephemeral znodes are left out, as
-they belonged to a session. Znodes that exist stay as they are, so the same command can continue
-after a failure.
+It finds the last deletion of the znode in the txn logs, also a deleteall that stopped halfway. Each
+znode comes back with the data and ACL that it had when it was removed. Ephemeral znodes are left
+out, as they belonged to a session. Znodes that exist stay as they are, so the same command can
+continue after a failure.
 
 Sequence counters are restored, so "create -s" continues with the next number. If a counter is too
 high for that, a warning names the znode.

@@ -1,7 +1,5 @@
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
-import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { openSessionFromFlags } from "../../lib/connect/client_session.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
@@ -9,8 +7,14 @@ import { chooseTargetData } from "../../lib/server_data/look_back/target_data.ts
 import { findPastFiles, formatMoment } from "../../lib/server_data/look_back/load_moment.ts";
 import { checkLogEnd, loadCheckedMoment } from "../../lib/current_data/log_end.ts";
 import { writeOut } from "../../lib/kit/output.ts";
-import { ephemeralError, loadTreeBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
+import {
+  ephemeralError,
+  formatZxidBefore,
+  indexDeletedZnodes,
+  loadLastDeletion,
+} from "../../lib/subtrees/before_deletion.ts";
 import { restorePath } from "../../lib/subtrees/plans/restore_path.ts";
+import { type OldZnodes, readOldTree } from "../../lib/subtrees/plans/restore_subtree.ts";
 import { readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { readZnodeContent } from "../../lib/subtrees/tree_znodes.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
@@ -27,35 +31,41 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   const { chroot } = readConnectionString(servers);
   const oldPath = withChroot(chroot, path);
   // Load the tree before opening the session, which could otherwise expire during the load.
-  const tree = flags.at === undefined
+  const old = flags.at === undefined
     ? await loadDeleted(oldPath, flags)
-    : await loadCheckedMoment(flags.dataDir, flags.at, "write");
-  const top = tree.store.findPath(oldPath);
-  if (top === noZnode) throw failure(`${oldPath} did not exist at ${flags.at}`);
-  if (readZnodeContent(tree, top, "") === null) throw ephemeralError(oldPath);
+    : await loadAt(oldPath, dataDir, flags.at);
   await using client = await openSessionFromFlags(flags);
-  await restorePath(client, tree, { servers, path, to }, { existing: "keep" }, flags);
+  await restorePath(client, old, { servers, path, to }, { existing: "keep" }, flags);
   return ExitCode.done;
+}
+
+async function loadAt(path: string, dataDir: string, moment: string): Promise<OldZnodes> {
+  const tree = await loadCheckedMoment(dataDir, moment, "write");
+  const top = tree.store.findPath(path);
+  if (top === noZnode) throw failure(`${path} did not exist at ${moment}`);
+  if (readZnodeContent(tree, top, "") === null) throw ephemeralError(path);
+  return readOldTree(tree);
 }
 
 async function loadDeleted(
   path: string,
   { dataDir, json }: UndeleteFlags & { dataDir: string },
-): Promise<DataTree> {
+): Promise<OldZnodes> {
   const files = findPastFiles(dataDir);
-  const found = loadTreeBeforeDeletion(files, path);
+  const found = loadLastDeletion(files, path);
   const ending = found &&
-    `. To use this server's data anyway, add --at 0x${zxidToHex(found.deletion.firstZxid - 1)}`;
+    `. To use this server's data anyway, add --at ${formatZxidBefore(found.deletion.firstZxid)}`;
   await checkLogEnd(files.storage, ending ?? "");
   if (found === null) {
     throw failure(
       `The logs in ${files.dirs.logs} have no deletion of ${path}. Use --at to restore the state at a given time`,
     );
   }
-  const { deletion, tree } = found;
+  const { deletion, znodes } = found;
   if (!json) {
     const session = sessionIdToHex(deletion.session);
-    writeOut(`${showText(path)} was deleted at ${formatMoment(deletion)} by session ${session}\n`);
+    const deleted = deletion.isComplete ? "deleted" : "partly deleted";
+    writeOut(`${showText(path)} was ${deleted} at ${formatMoment(deletion)} by session ${session}\n`);
   }
-  return tree;
+  return indexDeletedZnodes(znodes);
 }

@@ -1,46 +1,110 @@
+/**
+ * Reads deleted znodes from a server's files. Other clients may write while a subtree is being deleted, so no
+ * single state of the tree has what was lost. Each znode is read just before the txn that removed it.
+ */
+import { parentPath } from "../../../src/protocol/path.ts";
 import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
-import { type Deletion, findLastDeletion } from "../server_data/look_back/deletion.ts";
-import { type PastFiles, requireNewestLog } from "../server_data/look_back/past.ts";
-import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
+import { type Deletion, findLastDeletion } from "../server_data/look_back/deletion.ts";
 import { explainStorageErrors, loadZxid } from "../server_data/look_back/load_moment.ts";
-import { CliError, failure } from "../kit/errors.ts";
+import { type PastFiles, replayUntil, requireNewestLog } from "../server_data/look_back/past.ts";
+import { findRemovals, type UndoneDeletes } from "./removals.ts";
+import { type CliError, failure } from "../kit/errors.ts";
 import { showText } from "../kit/text/show.ts";
+import { listAncestorPaths } from "./nested_paths.ts";
+import type { OldZnodes } from "./plans/restore_subtree.ts";
+import type { ZnodeContent } from "./subtree.ts";
 import { readZnodeContent } from "./tree_znodes.ts";
 
+/** A deleted znode, or an ancestor of one. Its path is the server's, without a chroot. */
+export interface DeletedZnode extends ZnodeContent {
+  readonly czxid: Zxid;
+}
+
 /**
- * Finds out from the logs when a znode was last deleted, and loads the tree as it was before.
+ * Finds out from the logs when a znode was last deleted, and loads what that deletion removed.
  *
  * @param path As the server has it, without a chroot.
  * @returns Null if the logs have no deletion of it.
  * @throws {CliError} If it was ephemeral, the files do not reach back, or a part of it was deleted again.
  */
-export function loadTreeBeforeDeletion(
+export function loadLastDeletion(
   files: PastFiles,
   path: string,
-): { readonly deletion: Deletion; readonly tree: DataTree } | null {
+): { readonly deletion: Deletion; readonly znodes: DeletedZnode[] } | null {
   const { disk, dirs } = files;
   const deletion = explainStorageErrors(files, () => findLastDeletion({ disk, directory: dirs.logs, path }));
   if (deletion === null) return null;
   explainStorageErrors(files, () => requireNewestLog(files));
   if (deletion.isEnd) throw ephemeralError(path);
-  const before = formatZxidBefore(deletion.firstZxid);
-  const tree = loadZxid(files, deletion.firstZxid - 1, `zxid ${before}`);
-  const [laterPath, laterZxid] = [...deletion.deletedLater].findLast(([each]) => {
-    const znode = tree.store.findPath(each);
-    return znode !== noZnode && readZnodeContent(tree, znode, "") !== null;
-  }) ?? [];
-  if (laterZxid === undefined) return { deletion, tree };
+  const { runs, isComplete, zxid, firstZxid, deletedLater } = deletion;
+  const znodes = loadDeletedZnodes(files, { roots: [path], runs, endZxid: isComplete ? zxid : Infinity });
+  const paths = new Set(znodes.map(({ relativePath }) => relativePath));
+  if (!paths.has(path)) {
+    if (isComplete) throw ephemeralError(path);
+    return null;
+  }
+  const [laterPath, laterZxid] = [...deletedLater].findLast(([each]) => paths.has(each)) ?? [];
+  if (laterZxid === undefined) return { deletion, znodes };
   const [whole, part] = [path, laterPath!].map((each) => showText(each));
   throw failure(
     `${part} was created and deleted again after the deletion of ${whole}, so there are two states. ` +
       "Nothing was written. Choose one with zoon undelete:\n" +
       `  --at ${formatZxidBefore(laterZxid)}  the newer state, before ${part} was deleted again\n` +
-      `  --at ${before}  the older state, before ${whole} was deleted`,
+      `  --at ${formatZxidBefore(firstZxid)}  the older state, before ${whole} was deleted`,
   );
 }
 
-function formatZxidBefore(zxid: Zxid): string {
+/**
+ * Loads the tree once, and replays the log through the deletes.
+ *
+ * @returns The removed znodes and their ancestors, without ephemerals. @throws {CliError}
+ */
+export function loadDeletedZnodes(files: PastFiles, deletes: UndoneDeletes): DeletedZnode[] {
+  const removals = explainStorageErrors(files, () => findRemovals(files, deletes));
+  const pathsByTxn = Map.groupBy(removals.keys(), (path) => removals.get(path)!);
+  const zxids = [...pathsByTxn.keys()].sort((one, other) => one - other);
+  if (zxids.length === 0) return [];
+  const tree = loadZxid(files, zxids[0] - 1, `zxid ${formatZxidBefore(zxids[0])}`);
+  const znodes = new Map<string, DeletedZnode>();
+  const read = (path: string): boolean => {
+    const ref = tree.store.findPath(path);
+    const content = ref === noZnode ? null : readZnodeContent(tree, ref, path);
+    if (content !== null) znodes.set(path, { ...content, czxid: tree.store.czxidOf(ref) });
+    return content !== null;
+  };
+  const beforeTxn = (zxid: Zxid) => {
+    for (const path of pathsByTxn.get(zxid) ?? []) {
+      if (!read(path)) continue;
+      for (const ancestor of listAncestorPaths(path)) if (!znodes.has(ancestor)) read(ancestor);
+    }
+  };
+  explainStorageErrors(files, () => replayUntil(files, tree, zxids.at(-1)!, beforeTxn));
+  return [...znodes.values()];
+}
+
+/** Orders deleted znodes for a restore. A subtree is empty if nothing in it was removed. */
+export function indexDeletedZnodes(znodes: readonly DeletedZnode[]): OldZnodes {
+  const byPath = new Map(znodes.map((znode) => [znode.relativePath, znode]));
+  const oldestFirst = znodes.toSorted((one, other) =>
+    one.czxid - other.czxid || (one.relativePath < other.relativePath ? -1 : 1)
+  );
+  const children = Map.groupBy(oldestFirst, ({ relativePath }) => parentPath(relativePath));
+  return {
+    readZnode: (path) => byPath.get(path)!,
+    *listSubtree(root) {
+      const waiting = byPath.has(root) ? [byPath.get(root)!] : [];
+      for (let znode = waiting.pop(); znode !== undefined; znode = waiting.pop()) {
+        const below = children.get(znode.relativePath) ?? [];
+        for (const child of below.toReversed()) waiting.push(child);
+        const sequence = znode.sequence === below.length ? undefined : znode.sequence;
+        yield { ...znode, relativePath: znode.relativePath.slice(root.length), sequence };
+      }
+    },
+  };
+}
+
+export function formatZxidBefore(zxid: Zxid): string {
   return `0x${zxidToHex(zxid - 1)}`;
 }
 

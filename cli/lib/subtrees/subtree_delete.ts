@@ -57,6 +57,7 @@ export async function deleteSubtree(
   const atOnce = options.batch === undefined ? await deleteInOneRequest(client, root) : null;
   if (atOnce !== null) return atOnce;
   let deleted = 0;
+  let isAnnounced = false;
   for (let round = 1;; round++) {
     const before = deleted;
     let found = 1;
@@ -70,7 +71,12 @@ export async function deleteSubtree(
     };
     try {
       for await (const paths of listChildrenFirst(client, root, { signal, onFound: onListed })) {
-        if (batch > 0) await deleteInBatches(client, paths, batch, signal, done);
+        const groups = groupPaths(paths, Math.max(batch, 1));
+        if (!isAnnounced && (groups.length > 1 || paths.at(-1) !== root)) {
+          await announceDeletion(client, root);
+          isAnnounced = true;
+        }
+        if (batch > 0) await deleteInBatches(client, groups, signal, done);
         else await deleteOneByOne(client, paths, signal, done);
       }
       return deleted;
@@ -108,15 +114,25 @@ async function* listChildrenFirst(
   yield portion.concat(open.reverse());
 }
 
+/**
+ * Names the root in the txn log, by a multi that changes nothing. If the deletion stops halfway, this is how
+ * `findLastDeletion` tells its deletes from those of other clients.
+ */
+async function announceDeletion(client: ZooKeeper, root: string): Promise<void> {
+  await client.multi().check(root, -1).commit().catch((error: unknown) => {
+    // The deletes report a missing or protected root.
+    if (!(error instanceof MultiError)) throw error;
+  });
+}
+
 async function deleteInBatches(
   client: ZooKeeper,
-  paths: readonly string[],
-  batch: number,
+  groups: readonly (readonly string[])[],
   signal: AbortSignal,
   done: (count: number) => void,
 ): Promise<void> {
   // The server executes them in this order, so children are deleted before their parents.
-  await forEachPipelined(groupPaths(paths, batch), multisMax, signal, async (some) => {
+  await forEachPipelined(groups, multisMax, signal, async (some) => {
     const multi = client.multi();
     for (const path of some) multi.delete(path);
     await multi.commit();

@@ -1,6 +1,5 @@
 import { NoAuthError, NoNodeError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { type CliError, failure, interrupted, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError, isOutcomeUnknown, noNodeError } from "../../lib/kit/error_text.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
@@ -170,31 +169,28 @@ async function printSubtreePaths(root: string, isJson: boolean, shell: Shell): P
 
 type Undo = Awaited<ReturnType<typeof prepareUndo>>;
 
-/** Gathers what the advice to undo the deletion needs. Call it before the first delete. */
+/** Gathers what the advice to undo the deletion needs. */
 async function prepareUndo(shell: Shell) {
-  const { client, session: { servers } } = shell;
+  const { servers } = shell.session;
   // Another terminal has neither this one's directory nor its variables. Unreadable files give no advice,
   // and no error either.
   const { findDataOfServers } = await import("../../lib/server_data/look_back/target_data.ts");
   const dataDir = await findDataOfServers(servers).catch(() => undefined);
   const dataDirFlag = dataDir === undefined ? "" : ` --data-dir ${quoteForShell(dataDir)}`;
-  await client.sync("/");
-  const atFlag = ` --at 0x${zxidToHex(client.lastZxid)}`;
   /** The subtrees that have lost a znode. */
   const paths = new Set<string>();
-  const advise = (them: string, moreFlags: string) =>
+  const advise = (them: string) =>
     `To get ${them} back, run this on a machine that has a server's data:` +
     [...paths].map((path) =>
-      `\n  zoon undelete ${quoteForShell(path)} -s ${quoteForShell(servers)}${dataDirFlag}${moreFlags}`
+      `\n  zoon undelete ${quoteForShell(path)} -s ${quoteForShell(servers)}${dataDirFlag}`
     ).join("");
   return {
     paths,
     formatSummary: (count: number) =>
-      `Deleted ${formatCount(count, "znode")}. ${advise(count === 1 ? "it" : "them", "")}`,
-    /** The root of a subtree that was deleted in part still exists, so `undelete` needs the zxid. */
+      `Deleted ${formatCount(count, "znode")}. ${advise(count === 1 ? "it" : "them")}`,
     adviseAfterStop(...uncertain: string[]) {
       for (const path of uncertain) paths.add(path);
-      if (paths.size > 0) shell.warn(`Some znodes may be deleted. ${advise("them", atFlag)}`);
+      if (paths.size > 0) shell.warn(`Some znodes may be deleted. ${advise("them")}`);
     },
   };
 }

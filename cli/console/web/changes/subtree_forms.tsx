@@ -33,7 +33,9 @@ export function DeleteForm({ change: { paths }, now, ...events }: FormProps<"del
               )
               : paths.length === 1
               ? "It has no children."
-              : "No other znode is below them."} If somebody creates more meanwhile, nothing is deleted.
+              : "No other znode is below them."}{" "}
+            If somebody creates more before you confirm, nothing is deleted.
+            {znodes > 1 && " What is created while the delete runs may be deleted, too."}
           </p>
         </>
       )}

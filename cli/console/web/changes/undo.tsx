@@ -1,38 +1,26 @@
 import { useState } from "preact/hooks";
-import type { Preview, Written } from "../../messages.ts";
-import { post } from "../api.ts";
+import type { Deletion, Written } from "../../messages.ts";
 import { Path } from "../path.tsx";
 import { goTo } from "../route.ts";
 import { formatInteger } from "../text.ts";
 import { sendWrite } from "./send_write.ts";
 
 /** Says what the last write could not do, and offers to restore the znodes that it deleted. */
-export function Undo({ written: { problem, deletion, losses = [] }, hasHistory, onDone }: {
+export function Undo({ written: { problem, deletion, losses = [] }, onDone }: {
   readonly written: Written;
-  readonly hasHistory: boolean;
   readonly onDone: () => void;
 }) {
   const [isBusy, setIsBusy] = useState(false);
   const [text, setText] = useState(problem ?? joinSentences(losses));
   /** The subtrees that can still be put back. */
-  const [paths, setPaths] = useState(hasHistory ? deletion?.restorable ?? [] : []);
-  const putBack = async () => {
+  const [paths, setPaths] = useState(deletion?.restorable ?? []);
+  const putBack = async (deletion: Deletion) => {
     setIsBusy(true);
-    const found = [...deletion?.warnings ?? []];
-    const failed: string[] = [];
-    for (const path of paths) {
-      try {
-        const request = { op: "undelete", path, at: deletion?.at } as const;
-        const { seen, warnings = [] } = await post<Preview>("preview", request);
-        const { problem, losses = [] } = await sendWrite(request, seen);
-        if (problem !== undefined) throw new Error(problem);
-        found.push(...warnings, ...losses);
-      } catch (error) {
-        found.push((error as Error).message);
-        failed.push(path);
-      }
-    }
+    const written = await sendWrite({ op: "undo", deletion: { ...deletion, restorable: paths } }, undefined)
+      .catch((error: Error): Written => ({ problem: error.message }));
+    const failed = written.problem === undefined ? [] : written.deletion?.restorable ?? paths;
     if (failed.length < paths.length) goTo(paths.find((path) => !failed.includes(path))!);
+    const found = [deletion.warnings, written.losses ?? [], written.problem ?? []].flat();
     if (found.length === 0) return onDone();
     setText(joinSentences(found));
     setPaths(failed);
@@ -48,8 +36,8 @@ export function Undo({ written: { problem, deletion, losses = [] }, hasHistory, 
           </>
         )}
       </span>
-      {paths.length > 0 && (
-        <button type="button" class="main" disabled={isBusy} onClick={putBack}>
+      {deletion !== undefined && paths.length > 0 && (
+        <button type="button" class="main" disabled={isBusy} onClick={() => putBack(deletion)}>
           {isBusy ? "Putting back …" : "Put back"}
         </button>
       )}

@@ -1,12 +1,29 @@
+/**
+ * Finds the txns that deleted a subtree. A znode can be deleted only after its children, so a recursive
+ * delete is often many txns, and other clients write in between.
+ */
+import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { noSession, type SessionId } from "../../../../src/protocol/session_id.ts";
+import { createdVersion, type TxnBody } from "../../../../src/protocol/txn_types.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { type HistorySearch, readChanges } from "./history.ts";
 
+/** The deletes of one session between two txns, both included. */
+export interface DeleteRun {
+  readonly session: SessionId;
+  readonly firstZxid: Zxid;
+  readonly lastZxid: Zxid;
+}
+
 /** How a znode and its descendants were deleted. */
 export interface Deletion {
+  /** More than one if a recursive delete stopped halfway, and another one went on. */
+  readonly runs: readonly DeleteRun[];
+  /** False if the deletion stopped before it reached the znode itself. */
+  readonly isComplete: boolean;
   /** The txn that deleted the first znode of the subtree. Before it, the subtree was complete. */
   readonly firstZxid: Zxid;
-  /** The txn that deleted the znode itself. */
+  /** The last txn of the deletion. */
   readonly zxid: Zxid;
   readonly timeMs: number;
   readonly session: SessionId;
@@ -19,22 +36,51 @@ export interface Deletion {
   readonly deletedLater: Map<string, Zxid>;
 }
 
-/** Deletes that are more than this many ms apart count as separate deletions. */
+interface OpenRun extends DeleteRun {
+  lastZxid: Zxid;
+  lastMs: number;
+  isAnnounced: boolean;
+}
+
+/** Deletes that are more than this many ms apart count as separate deletions, unless they were announced. */
 const pauseMaxMs = 10_000;
 
 /**
- * Finds the last deletion of a znode. A znode can be deleted only after its children, often in several txns.
- * They count as one deletion if one session did them without a longer pause, and nothing else changed below
- * the znode meanwhile.
+ * Finds the last deletion of a znode. Deletes count as one deletion if one session did them without a longer
+ * pause, and made no other change in the subtree meanwhile.
+ *
+ * A deletion that stops halfway looks like any client's deletes below the znode. So it is found only if it
+ * was announced, as `deleteSubtree` does: with a multi that only checks the znode.
  *
  * @returns Null if the logs have no deletion of it. @throws {CorruptLogError | DiskError}
  */
-export function findLastDeletion(search: Omit<HistorySearch, "below">): Deletion | null {
-  const begun = new Map<SessionId, { readonly firstZxid: Zxid; lastMs: number }>();
+export function findLastDeletion(
+  search: Pick<HistorySearch, "disk" | "directory" | "path">,
+): Deletion | null {
+  const begun = new Map<SessionId, OpenRun>();
+  /** The runs that belong to the current deletion. */
+  let runs: OpenRun[] = [];
   let lastOtherZxid: Zxid | null = null;
   let found = null as Deletion | null;
   const ephemerals = new Set<string>();
-  for (const { header, kind, path, txn } of readChanges({ ...search, below: true })) {
+  const startRun = (session: SessionId, zxid: Zxid, timeMs: number): OpenRun => (
+    { session, firstZxid: zxid, lastZxid: zxid, lastMs: timeMs, isAnnounced: false }
+  );
+  const findRun = (session: SessionId, timeMs: number) => {
+    const run = begun.get(session);
+    return run && (run.isAnnounced || timeMs - run.lastMs <= pauseMaxMs) ? run : undefined;
+  };
+  const changes = readChanges({
+    ...search,
+    below: true,
+    onTxn({ clientId: session, zxid, timeMs }, txn) {
+      if (!isAnnouncement(txn, search.path)) return;
+      const run = findRun(session, timeMs) ?? startRun(session, zxid, timeMs);
+      run.isAnnounced = true;
+      begun.set(session, run);
+    },
+  });
+  for (const { header, kind, path, txn } of changes) {
     const { clientId: session, zxid, timeMs } = header;
     if (kind === "create") found?.deletedLater.delete(path);
     if ("ephemeral" in txn && txn.ephemeral) ephemerals.add(path);
@@ -44,25 +90,32 @@ export function findLastDeletion(search: Omit<HistorySearch, "below">): Deletion
       lastOtherZxid = zxid;
       continue;
     }
-    // A multi that also writes cannot be the start of a deletion: restoring the state before it would lose
-    // those writes.
-    const isBesideWrite = zxid === lastOtherZxid && path !== search.path;
+    const isComplete = path === search.path;
+    // A multi that also writes is no part of a recursive delete.
+    const isBesideWrite = zxid === lastOtherZxid && !isComplete;
     // The end of a session deletes ephemerals, and counts as a deletion of its own.
     const isEnd = "paths" in txn;
-    let run = begun.get(session);
-    if (run === undefined || isEnd || timeMs - run.lastMs > pauseMaxMs) {
-      run = { firstZxid: zxid, lastMs: timeMs };
-    }
-    run.lastMs = timeMs;
+    const run = (isEnd ? undefined : findRun(session, timeMs)) ?? startRun(session, zxid, timeMs);
+    [run.lastZxid, run.lastMs] = [zxid, timeMs];
     if (!isEnd && !isBesideWrite) begun.set(session, run);
-    const { firstZxid } = run;
-    if (path === search.path) {
-      found = { firstZxid, zxid, timeMs, session, isEnd, deletedLater: new Map() };
-      begun.clear();
-    } else if (!wasEphemeral && session !== noSession) {
+    if (isComplete || run.isAnnounced) {
+      if (!runs.includes(run)) runs.push(run);
+      const firstZxid = Math.min(...runs.map((each) => each.firstZxid));
+      found = { runs, isComplete, firstZxid, zxid, timeMs, session, isEnd, deletedLater: new Map() };
+    } else if (found?.isComplete && !wasEphemeral && session !== noSession) {
       // The server itself deletes containers and TTL znodes, without a session.
-      found?.deletedLater.set(path, firstZxid);
+      found.deletedLater.set(path, run.firstZxid);
+    }
+    if (isComplete) {
+      begun.clear();
+      runs = [];
     }
   }
   return found;
+}
+
+function isAnnouncement(txn: TxnBody, path: string): boolean {
+  if (txn.type !== OpCode.multi || txn.txns.length !== 1) return false;
+  const [part] = txn.txns;
+  return part.type === OpCode.check && part.path === path && part.version !== createdVersion;
 }

@@ -41,6 +41,8 @@ export interface HistorySearch {
    * gap (`before` is the last zxid before the gap).
    */
   onBegin?(before: Zxid, next: { readonly zxid: Zxid; readonly timeMs: number }): void;
+  /** Called for each txn that may name the path, also if it changes nothing, before its changes are read. */
+  onTxn?(header: TxnHeader, txn: TxnBody): void;
 }
 
 /**
@@ -78,7 +80,9 @@ export function* readChanges(search: HistorySearch): Generator<ZnodeChange> {
       if (!hasBytes(reader.bytes, reader.start, reader.end, pathBytes)) continue;
       const fields = new JuteReader(reader.bytes, reader.start, reader.end);
       const header = decodeTxnHeader(fields);
-      for (const change of listTxnChanges(decodeTxnBody(header.type, fields))) {
+      const txn = decodeTxnBody(header.type, fields);
+      search.onTxn?.(header, txn);
+      for (const change of listTxnChanges(txn)) {
         if (isWanted(change.path)) yield { header, ...change };
       }
     }

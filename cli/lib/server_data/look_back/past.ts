@@ -142,8 +142,13 @@ function tryLoadSnapshot(disk: Disk, snapshot: DatedFile, tree: DataTree, newer:
   }
 }
 
-/** @returns False if the log ends before `zxid`. */
-function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
+/** @returns False if the log ends before `zxid`. @throws {CorruptLogError | DiskError} */
+export function replayUntil(
+  { disk, dirs }: PastFiles,
+  tree: DataTree,
+  zxid: Zxid,
+  beforeTxn?: (zxid: Zxid) => void,
+): boolean {
   using reader = new LogReader({
     disk,
     directory: dirs.logs,
@@ -155,6 +160,7 @@ function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boo
   try {
     while (reader.next()) {
       if (reader.zxid > zxid) return true;
+      beforeTxn?.(reader.zxid);
       tree.apply(reader.bytes, reader.start, reader.end, null, null);
     }
     return zxid === Infinity || tree.lastProcessedZxid >= zxid;

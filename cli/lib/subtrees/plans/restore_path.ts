@@ -1,6 +1,4 @@
 import type { ZooKeeper } from "../../../../mod.ts";
-import { withChroot } from "../../../../src/client/connection_string.ts";
-import type { DataTree } from "../../../../src/tree/data_tree.ts";
 import { CliError, failure } from "../../kit/errors.ts";
 import { LineOutput, writeErr, writeOut } from "../../kit/output.ts";
 import { getSignalExitCode, interruptedTooLate, Interruption } from "../../kit/process/interruption.ts";
@@ -14,13 +12,13 @@ import {
   applyRestore,
   checkRestore,
   findMissingParents,
+  listWithParents,
+  type OldZnodes,
   planRestore,
   type RestoreOptions,
-  withParents,
 } from "./restore_subtree.ts";
 import { showSteps } from "./show_plan.ts";
 import { describeLowQueues } from "../sequence_counters.ts";
-import { listZnodes, readZnodeAt } from "../tree_znodes.ts";
 import type { PlanFlags } from "./plan_flags.ts";
 
 /** A subtree to restore. Both paths are without the client's chroot. */
@@ -40,20 +38,14 @@ export interface RestoredPath {
  */
 export async function restorePath(
   client: ZooKeeper,
-  tree: DataTree,
+  old: OldZnodes,
   { servers, path, to }: RestoredPath,
   rules: Pick<RestoreOptions, "existing" | "deleteOthers">,
   flags: PlanFlags,
 ): Promise<void> {
   const parents = to === undefined ? await findMissingParents(client, path) : [];
   const first = parents[0] ?? to ?? path;
-  const subtree = listZnodes(tree, withChroot(client.chroot, path));
-  const znodes = withParents(
-    parents,
-    to ?? path,
-    subtree,
-    (parent) => readZnodeAt(tree, withChroot(client.chroot, parent)),
-  );
+  const znodes = listWithParents(old, client.chroot, parents, path);
   const { dryRun = false, json } = flags;
   const output = new LineOutput();
   if (dryRun) writeErr(`${describeDryRun(servers, client.chroot)}\n`);

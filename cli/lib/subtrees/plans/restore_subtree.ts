@@ -5,7 +5,9 @@
  * permission. If it fails halfway, the same call continues from there.
  */
 import { NoAuthError, NoNodeError, ZkError, type ZooKeeper } from "../../../../mod.ts";
+import { withChroot } from "../../../../src/client/connection_string.ts";
 import { parentPath } from "../../../../src/protocol/path.ts";
+import type { DataTree } from "../../../../src/tree/data_tree.ts";
 import { failure } from "../../kit/errors.ts";
 import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
 import { describeRefusal, explainApply } from "./explain_apply.ts";
@@ -13,6 +15,18 @@ import { checkPlan, type Plan } from "./plan.ts";
 import { planChanges, type PlanOptions } from "./plan_changes.ts";
 import { listAncestorPaths } from "../nested_paths.ts";
 import type { ZnodeContent } from "../subtree.ts";
+import { listZnodes, readZnodeAt } from "../tree_znodes.ts";
+
+/** The source of a restore. Its paths are the server's, without a chroot. */
+export interface OldZnodes {
+  /** @returns Parents before their children, without ephemerals. */
+  listSubtree(path: string): Iterable<ZnodeContent>;
+  readZnode(path: string): ZnodeContent;
+}
+
+export function readOldTree(tree: DataTree): OldZnodes {
+  return { listSubtree: (path) => listZnodes(tree, path), readZnode: (path) => readZnodeAt(tree, path) };
+}
 
 export interface RestoreOptions
   extends Pick<PlanOptions, "deleteOthers" | "sourcePath" | "isShown" | "onCompared" | "signal"> {
@@ -53,16 +67,23 @@ export async function findMissingParents(client: ZooKeeper, path: string): Promi
   return parents;
 }
 
-/** @returns The missing parents and then the subtree at `path`, all relative to the topmost of them. */
-export function* withParents(
+/**
+ * @param parents The missing parents of `path`.
+ * @returns The parents and then the subtree at `path`, all relative to the topmost of them.
+ */
+export function* listWithParents(
+  old: OldZnodes,
+  chroot: string,
   parents: readonly string[],
   path: string,
-  subtree: Iterable<ZnodeContent>,
-  readParent: (path: string) => ZnodeContent,
 ): Generator<ZnodeContent> {
   const { length } = parents[0] ?? path;
-  for (const parent of parents) yield { ...readParent(parent), relativePath: parent.slice(length) };
-  for (const znode of subtree) yield { ...znode, relativePath: path.slice(length) + znode.relativePath };
+  for (const parent of parents) {
+    yield { ...old.readZnode(withChroot(chroot, parent)), relativePath: parent.slice(length) };
+  }
+  for (const znode of old.listSubtree(withChroot(chroot, path))) {
+    yield { ...znode, relativePath: path.slice(length) + znode.relativePath };
+  }
 }
 
 /** The last step of a dry run. @throws {CliError} If an apply would refuse the plan. */
@@ -76,14 +97,14 @@ export function checkRestore(client: ZooKeeper, plan: Plan): Promise<void> {
 export async function applyRestore(
   client: ZooKeeper,
   plan: Plan,
-  options: ApplyOptions & { readonly wasReviewed?: boolean },
+  options: ApplyOptions & { readonly wasReviewed?: boolean; readonly remedy?: string },
 ): Promise<void> {
   try {
     await applyPlan(client, plan, options);
   } catch (error) {
     if (!(error instanceof ApplyError)) throw error;
-    const remedy = "Run the same command again to continue";
-    throw await explainApply(client, error, { remedy, wasReviewed: options.wasReviewed });
+    const { remedy = "Run the same command again to continue", wasReviewed } = options;
+    throw await explainApply(client, error, { remedy, wasReviewed });
   }
 }
 

@@ -11,7 +11,7 @@ async function plant(zk: ZooKeeper, root: string, count: number): Promise<void> 
 }
 
 async function followAdvice(shell: TerminalRun, dataDir: string): Promise<void> {
-  const pattern = /^ {2}zoon undelete .* --at 0x[\da-f]+$/;
+  const pattern = /^ {2}zoon undelete \/app .*$/;
   await shell.line(pattern);
   await shell.ended;
   const words = shell.screen.lines.find((line) => pattern.test(line))!.trim().split(" ");

@@ -3,7 +3,7 @@ import { expect, spyOn, test } from "bun:test";
 import * as deletedSubtree from "../../../../cli/console/deleted_subtree.ts";
 import * as logSearch from "../../../../cli/console/log_search.ts";
 import { readPastRights } from "../../../../cli/console/past_rights.ts";
-import { planUndelete } from "../../../../cli/console/undelete.ts";
+import { runUndeleteDry } from "../../../../cli/console/undelete.ts";
 import { listDeletedZnodes, readHistory } from "../../../../cli/console/znode_history.ts";
 import { type Acl, NoAuthError, Perms } from "../../../../mod.ts";
 import { openAcl } from "../../../../src/protocol/acl.ts";
@@ -126,13 +126,16 @@ test("a znode that may not be read now has no past either", async () => {
 
 test("a subtree is put back only for a user who could read all of it", async () => {
   await using server = await serveLog("");
-  using read = spyOn(deletedSubtree, "readDeletedSubtree");
-  read.mockResolvedValue({ subtree: [{ acl: acls.open }, { acl: acls.closed }] } as never);
-  const plan = planUndelete(server.client, server.source, { path: "/gone" }, new AbortController().signal);
-  expect((await failure(plan)).message).toStartWith("You lack permission");
-  read.mockResolvedValue({ subtree: [{ relativePath: "", data: null, acl: acls.open }] } as never);
-  expect(await planUndelete(server.client, server.source, { path: "/gone" }, new AbortController().signal))
-    .toMatchObject({ changes: [{ action: "create" }] });
+  using read = spyOn(deletedSubtree, "readDeletedZnodes");
+  const runDry = (childAcl: readonly Acl[]) => {
+    read.mockResolvedValue([
+      { relativePath: "/gone", czxid: 1, data: null, acl: acls.open },
+      { relativePath: "/gone/child", czxid: 2, data: null, acl: childAcl },
+    ]);
+    return runUndeleteDry(server.client, server.source, "/gone", new AbortController().signal);
+  };
+  expect((await failure(runDry(acls.closed))).message).toStartWith("You lack permission");
+  expect(await runDry(acls.open)).toMatchObject({ paths: ["/gone", "/gone/child"] });
 });
 
 test("a fault is not taken for a lack of rights", async () => {

@@ -10,7 +10,13 @@ test("the console sends a plain create, which ZooKeeper 3.4 knows", async () => 
   const client = await new MemoryServer().connect({ onRequest: (opCode) => void opCodes.push(opCode) });
   const change = { op: "create", path: "/a", data: btoa("x") } as const;
   const unused = () => Promise.reject(new Error("not needed"));
-  await write({ client, signal: new AbortController().signal, findLogs: unused, readRights: unused }, change);
+  await write({
+    client,
+    signal: new AbortController().signal,
+    hasLogs: false,
+    findLogs: unused,
+    readRights: unused,
+  }, change);
   expect(opCodes).toEqual([OpCode.sync, OpCode.exists, OpCode.exists, OpCode.getACL, OpCode.create]);
   expect((await client.getData("/a")).text).toBe("x");
 });
@@ -19,7 +25,13 @@ test("a new znode gets the ACL that its parent had at the preview", async () => 
   const client = await new MemoryServer().connect({ logins: ["bob:secret"] });
   await client.create("/team", "", { acl: [{ scheme: "auth", id: "", perms: Perms.all }] });
   const unused = () => Promise.reject(new Error("not needed"));
-  const context = { client, signal: new AbortController().signal, findLogs: unused, readRights: unused };
+  const context = {
+    client,
+    signal: new AbortController().signal,
+    hasLogs: false,
+    findLogs: unused,
+    readRights: unused,
+  };
   const change = { op: "create", path: "/team/a", data: btoa("x") } as const;
   const { warnings, seen } = await preview(context, change);
   expect(warnings).toEqual(["The new znode gets its parent's ACL: digest:bob:x:cdrwa"]);

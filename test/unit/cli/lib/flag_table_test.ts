@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { setTlsVariables, tlsVariables } from "../../../../cli/lib/connect/tls_flags.ts";
 import { readWorkers } from "../../../../cli/lib/server_start/workers.ts";
 import { restorePath } from "../../../../cli/lib/subtrees/plans/restore_path.ts";
+import { readOldTree } from "../../../../cli/lib/subtrees/plans/restore_subtree.ts";
 import type { ServerConfig } from "../../../../src/config/server_config.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { expectFailure } from "../../../kit/failure.ts";
@@ -44,7 +45,7 @@ test("a restore with --plan that stops says that the plan's id is now out of dat
   const restore = (flags: PlanFlags) =>
     restorePath(
       client,
-      backup.tree,
+      readOldTree(backup.tree),
       { servers: "zk1:2181", path: "/a", to: undefined },
       { existing: "keep" },
       flags,

@@ -1,0 +1,78 @@
+import { silentLogger } from "../../../src/base/log.ts";
+import { JuteReader } from "../../../src/jute/reader.ts";
+import { noSession } from "../../../src/protocol/session_id.ts";
+import { decodeTxnBody, decodeTxnHeader } from "../../../src/protocol/txn.ts";
+import { counterOf, type Zxid } from "../../../src/protocol/zxid.ts";
+import { MissingTxnsError } from "../../../src/storage/errors.ts";
+import { LogReader } from "../../../src/storage/log/log_reader.ts";
+import { failure } from "../kit/errors.ts";
+import { listAncestorPaths } from "./nested_paths.ts";
+import type { DeleteRun } from "../server_data/look_back/deletion.ts";
+import { listTxnChanges } from "../server_data/look_back/history.ts";
+import type { PastFiles } from "../server_data/look_back/past.ts";
+
+/** The deletes to undo. */
+export interface UndoneDeletes {
+  /** The roots of the subtrees, as the server has them, without a chroot. */
+  readonly roots: readonly string[];
+  readonly runs: readonly DeleteRun[];
+  /** Up to this txn, a path that another client deletes stays deleted. Infinity for the end of the logs. */
+  readonly endZxid: Zxid;
+}
+
+/**
+ * Finds the znodes that come back if deletes are undone: those that the deletes removed, and their ancestors.
+ * If a path was created again and deleted again, the last delete decides.
+ *
+ * @returns For each path, the txn that removed the znode. An ancestor that was never deleted is left out.
+ * @throws {CliError} If the logs end before the deletes do. @throws {CorruptLogError | DiskError}
+ */
+export function findRemovals(files: PastFiles, { roots, runs, endZxid }: UndoneDeletes): Map<string, Zxid> {
+  const rootSet = new Set(roots);
+  const removals = new Map<string, Zxid>();
+  /** The next delete of each ancestor of a removed znode, by anybody; null until there is one. */
+  const ancestors = new Map<string, Zxid | null>();
+  const ephemerals = new Set<string>();
+  const fromZxid = Math.min(...runs.map(({ firstZxid }) => firstZxid));
+  for (const { header: { clientId, zxid }, kind, path, txn } of readChangesFrom(files, fromZxid, endZxid)) {
+    if ("ephemeral" in txn && txn.ephemeral) ephemerals.add(path);
+    if (kind !== "delete" || ephemerals.delete(path)) continue;
+    if (ancestors.get(path) === null) ancestors.set(path, zxid);
+    if (runs.some((run) => run.session === clientId && run.firstZxid <= zxid && zxid <= run.lastZxid)) {
+      const above = listAncestorPaths(path);
+      if (!rootSet.has(path) && !above.some((each) => rootSet.has(each))) continue;
+      removals.set(path, zxid);
+      for (const each of above) ancestors.set(each, null);
+    } else if (zxid <= endZxid && clientId !== noSession) removals.delete(path);
+  }
+  for (const path of [...removals.keys()]) {
+    for (const each of listAncestorPaths(path)) {
+      const zxid = ancestors.get(each) ?? null;
+      if (zxid !== null && !removals.has(each)) removals.set(each, zxid);
+    }
+  }
+  return removals;
+}
+
+/** Reads to the end of the logs, or to a gap after `neededZxid`. */
+function* readChangesFrom({ disk, dirs }: PastFiles, fromZxid: Zxid, neededZxid: Zxid) {
+  using reader = new LogReader({ disk, directory: dirs.logs, fromZxid, gapless: true, logger: silentLogger });
+  let lastZxid = fromZxid - 1;
+  try {
+    while (reader.next()) {
+      const fields = new JuteReader(reader.bytes, reader.start, reader.end);
+      const header = decodeTxnHeader(fields);
+      lastZxid = header.zxid;
+      for (const change of listTxnChanges(decodeTxnBody(header.type, fields))) yield { header, ...change };
+    }
+  } catch (error) {
+    if (!(error instanceof MissingTxnsError && error.before >= neededZxid)) throw error;
+  }
+  // The zxid with which an epoch begins has no txn.
+  if (lastZxid < neededZxid && neededZxid !== Infinity && counterOf(neededZxid) > 0) {
+    throw failure(
+      `The logs in ${dirs.logs} end before the deletion does. Nothing was written. ` +
+        "Try again when that server has caught up, or run zoon undelete with another server's data",
+    );
+  }
+}

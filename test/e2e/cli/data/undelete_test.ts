@@ -1,0 +1,132 @@
+/** Each znode that a deletion removed comes back as it was when it was removed. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { parseAcl } from "../../../../cli/lib/kit/text/acl_text.ts";
+import { showAcl } from "../../../../cli/lib/subtrees/acls.ts";
+import { listAncestorPaths } from "../../../../cli/lib/subtrees/nested_paths.ts";
+import { listSubtree } from "../../../../cli/lib/subtrees/subtree.ts";
+import { deleteSubtree } from "../../../../cli/lib/subtrees/subtree_delete.ts";
+import { connect, type ZooKeeper } from "../../../../mod.ts";
+import { randomBelow, seededRandom } from "../../../../src/base/random.ts";
+import { type RunningServer, startServer } from "../../../kit/processes/server.ts";
+import { runZoon } from "../../../kit/processes/zoon.ts";
+import { countCases } from "../../../kit/runner/quick_run.ts";
+import { until } from "../../../kit/wait.ts";
+
+const { signal } = new AbortController();
+let server: RunningServer;
+let zk: ZooKeeper;
+beforeAll(async () => {
+  server = await startServer({ cfg: { "znode.container.checkIntervalMs": "100" } });
+  zk = await connect(server.address);
+});
+afterAll(async () => {
+  await zk.close();
+  await server.stop();
+});
+
+/** @returns The data and ACL of each znode, by path. */
+async function readAll(root: string): Promise<Map<string, string>> {
+  const paths = await zk.exists(root) === null ? [] : await listSubtree(zk, root, { signal });
+  const read = async (path: string) =>
+    [path, `${(await zk.getData(path)).text} ${showAcl((await zk.getAcl(path)).acl, true)}`] as const;
+  return new Map(await Promise.all(paths.map(read)));
+}
+
+/** Runs a `deleteall` in a new session. `around` gets each of its transactions in turn. */
+async function deleteAll(root: string, around: (commit: () => Promise<void>) => Promise<void>) {
+  await using client = await connect(server.address);
+  const begin = client.multi.bind(client);
+  let last = Promise.resolve();
+  client.multi = () => {
+    const multi = begin();
+    const commit = multi.commit.bind(multi);
+    const run = () => around(async () => void await commit());
+    return Object.assign(multi, { commit: () => last = last.then(run, run) });
+  };
+  await deleteSubtree(client, root, { batch: 2, signal }).catch(() => {});
+  await last.catch(() => {});
+}
+
+async function undelete(path: string): Promise<string> {
+  const result = await runZoon(["undelete", path, "-s", server.address, "--data-dir", server.dataDir]);
+  expect(result).toMatchObject({ code: 0 });
+  return result.out;
+}
+
+test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
+  "beside random writers, seed %d",
+  async (seed) => {
+    const random = seededRandom(seed);
+    const pick = <T>(all: readonly T[]) => all[randomBelow(random, all.length)];
+    const root = `/seed${seed}`;
+    const paths = [
+      root,
+      ...[..."abcd"].flatMap((top) => ["", "/x", "/y", "/z"].map((end) => `${root}/${top}${end}`)),
+    ];
+    for (const path of paths) if (!path.endsWith("z")) await zk.create(path, "first");
+    /** The znodes that must come back, and the last content of each path. */
+    const [removed, last] = [new Set<string>(), new Map<string, string>()];
+    let writes = 0;
+    const writeAtRandom = async () => {
+      const [path, count] = [pick(paths.slice(1)), ++writes];
+      await pick<() => Promise<unknown>>([
+        () => zk.setData(pick([root, path]), `set ${count}`),
+        () => zk.setAcl(path, parseAcl(`world:anyone:cdrwa,ip:10.0.0.${count % 256}:r`).acl),
+        () => zk.create(path, `created ${count}`),
+        () => zk.delete(path).then(() => removed.delete(path)),
+      ])().catch(() => {});
+      for (const [each, content] of await readAll(root)) last.set(each, content);
+    };
+    let txns = 0;
+    const txnsMax = seed % 2 === 0 ? Infinity : 4;
+    await deleteAll(root, async (commit) => {
+      if (txns >= txnsMax && removed.size > 0) throw new Error("stopped");
+      txns++;
+      for (let count = txns < 8 ? 3 : 1; count > 0; count--) await writeAtRandom();
+      const before = await readAll(root);
+      await commit();
+      const after = await readAll(root);
+      for (const path of before.keys()) if (!after.has(path)) removed.add(path);
+    });
+    for (let count = 0; count < 3; count++) await writeAtRandom();
+    const kept = [...removed].flatMap((path) => [...listAncestorPaths(path), path]);
+    const expected = new Map([
+      ...kept.map((path) => [path, last.get(path)!] as const),
+      ...await readAll(root),
+    ]);
+    await undelete(root);
+    expect(await readAll(root)).toEqual(expected);
+  },
+);
+
+test("a deleteall that another one has finished is undone with it", async () => {
+  for (const name of "abcdef") await zk.create(`/twice/${name}`, name, { parents: true });
+  const before = await readAll("/twice");
+  let txns = 0;
+  await deleteAll("/twice", (commit) => ++txns > 2 ? Promise.reject(new Error("stopped")) : commit());
+  await deleteAll("/twice", (commit) => commit());
+  await undelete("/twice");
+  expect(await readAll("/twice")).toEqual(before);
+});
+
+test("a container that the server deletes meanwhile comes back, also if it is the root", async () => {
+  for (const path of ["/box", "/box/in"]) await zk.create(path, "lid", { mode: "container" });
+  for (const name of "ab") await zk.create(`/box/in/${name}`, name);
+  const before = await readAll("/box");
+  let txns = 0;
+  await deleteAll("/box", async (commit) => {
+    if (++txns === 3) await until("the server deletes them", async () => await zk.exists("/box") === null);
+    await commit();
+  });
+  await undelete("/box");
+  expect(await readAll("/box")).toEqual(before);
+});
+
+test("a missing parent comes back as it was when it was deleted itself", async () => {
+  await zk.create("/parent/child", "", { parents: true });
+  await zk.delete("/parent/child");
+  await zk.setData("/parent", "newer");
+  await zk.delete("/parent");
+  await undelete("/parent/child");
+  expect((await zk.getData("/parent")).text).toBe("newer");
+});
