@@ -1,5 +1,5 @@
 /** Reads and writes the znodes below /zookeeper/quota. */
-import { NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
+import { NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
 import { ifMissing } from "../../../src/client/errors.ts";
 import { withoutStat } from "../../../src/client/internals.ts";
 import { StatsTrack } from "../../../src/tree/stats_track.ts";
@@ -55,25 +55,6 @@ export async function checkNoQuotaAround(
   await checkNoQuotaBelow(client, path, signal);
 }
 
-/**
- * Gives the quota of a znode that was moved to its new path.
- *
- * @throws {CliError} A znode above or below that has a quota. The old one then stays.
- * @throws {ZkError}
- */
-export async function moveQuota(
-  client: ZooKeeper,
-  from: string,
-  to: string,
-  signal: AbortSignal,
-): Promise<void> {
-  const limits = await readRecord(client, quotaLimitsPath(from));
-  await checkNoQuotaAround(client, to, signal);
-  if (await client.exists(quotaLimitsPath(to)) !== null) await removeQuotaZnodes(client, to);
-  await createQuota(client, to, limits);
-  await removeQuotaZnodes(client, from);
-}
-
 /** Deletes a quota's limits and stats znodes, then those parents that have no other quota below them. */
 export async function removeQuotaZnodes(client: ZooKeeper, path: string): Promise<void> {
   const own = `${quotaRoot}${path}`;
@@ -86,7 +67,8 @@ export async function removeQuotaZnodes(client: ZooKeeper, path: string): Promis
     try {
       await client.delete(node);
     } catch (error) {
-      if (error instanceof NotEmptyError) return;
+      // The quota has ended, so an empty parent that must stay is no failure.
+      if (error instanceof NotEmptyError || error instanceof NoAuthError) return;
       if (!(error instanceof NoNodeError)) throw error;
     }
   }

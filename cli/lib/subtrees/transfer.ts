@@ -1,17 +1,14 @@
 /** Copies and moves subtrees, for the shell and the console. The plan is also the dry run. */
 import {
-  ConnectionLossError,
   ErrorCode,
   MultiError,
   NoChildrenForEphemeralsError,
   NodeExistsError,
   NoNodeError,
-  ZkError,
   type ZooKeeper,
 } from "../../../mod.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
-import { formatZkError } from "../kit/error_text.ts";
-import { CliError, failure, wrongUsage } from "../kit/errors.ts";
+import { failure, wrongUsage } from "../kit/errors.ts";
 import { hasHiddenHash } from "../kit/text/acl_text.ts";
 import { formatCount } from "../kit/text/quantities.ts";
 import { quoteForShell } from "../kit/text/shell_word.ts";
@@ -21,7 +18,7 @@ import { findQuotas } from "./find_quotas.ts";
 import { toTargetZnode } from "./plans/pending_writes.ts";
 import { type Change, checkPlan, completePlan, type Plan, planCreation } from "./plans/plan.ts";
 import { showPath } from "./plans/plan_text.ts";
-import { checkNoQuotaAround, moveQuota } from "./quota_znodes.ts";
+import { formatQuotaSteps, moveQuotas, planQuotaMove, type QuotaMove } from "./quota_moves.ts";
 import { findNumberedParents } from "./sequence_counters.ts";
 import { joinSubtreePath, type ZnodeContent } from "./subtree.ts";
 import { dropEphemerals, type ZnodeCopy } from "./subtree_copy.ts";
@@ -39,8 +36,7 @@ export interface Transfer extends TransferRequest {
   readonly nodes: readonly ZnodeCopy[];
   /** Number of ephemeral znodes that are left out. */
   readonly skipped: number;
-  /** The znodes whose quota moves along, relative to `from`. */
-  readonly quotas: readonly string[];
+  readonly quotas: readonly QuotaMove[];
   readonly plan: Plan;
   /** The deletes of a move that does not fit into one transaction. They follow the plan. */
   readonly laterDeletes: readonly Change[];
@@ -100,8 +96,11 @@ export async function planTransfer(
   if (isMove) refuseLostCounter(request, nodes, plan);
   const [found, skipped] = [await findQuotas(client, from), all.length - nodes.length];
   // A session with a chroot cannot write quotas.
-  const [quotas, leftOut] = isMove && client.chroot === "" ? [found, []] : [[], found];
-  for (const path of quotas) await refuseLostQuota(client, request, path);
+  const [moved, leftOut] = isMove && client.chroot === "" ? [found, []] : [[], found];
+  const quotas: QuotaMove[] = [];
+  for (const path of moved) {
+    quotas.push(await planQuotaMove(client, joinSubtreePath(from, path), joinSubtreePath(to, path)));
+  }
   const warnings = [
     ...plan.warnings,
     ...describeSkippedQuotas(client, from, leftOut),
@@ -113,22 +112,6 @@ export async function planTransfer(
     );
   }
   return { op, from, to, nodes, skipped, quotas, plan, laterDeletes, warnings };
-}
-
-async function refuseLostQuota(
-  client: ZooKeeper,
-  { from, to }: TransferRequest,
-  relativePath: string,
-): Promise<void> {
-  const [source, target] = [from, to].map((root) => joinSubtreePath(root, relativePath));
-  await checkNoQuotaAround(client, target, new AbortController().signal).catch((error: unknown) => {
-    if (!(error instanceof CliError)) throw error;
-    throw failure(
-      `The quota of ${source} cannot be moved: ${error.message}, and quotas cannot be nested. ` +
-        "Nothing was moved. Remove one of them with the shell's delquota first",
-      { code: error.code, path: source },
-    );
-  });
 }
 
 /** Without its counter, the next item of a queue would be sorted before the waiting ones. */
@@ -151,7 +134,7 @@ export async function applyTransfer(
   transfer: Transfer,
   options: ApplyOptions,
 ): Promise<void> {
-  const { from, to, plan, laterDeletes, quotas } = transfer;
+  const { to, plan, laterDeletes, quotas } = transfer;
   await write(client, plan, options, describeRemedy(transfer)).catch((error: Error) => {
     // If the first create was refused, nothing was written, and the destination is at fault.
     const stop = error.cause;
@@ -160,18 +143,19 @@ export async function applyTransfer(
       : error;
   });
   if (laterDeletes.length > 0) await deleteSource(client, transfer, options);
-  for (const path of quotas) {
-    await moveQuotaOrWarn(client, joinSubtreePath(from, path), joinSubtreePath(to, path), options);
-  }
+  await moveQuotas(client, quotas);
 }
 
 function describeRemedy(transfer: Transfer): ApplyContext {
   const { op, from, laterDeletes } = transfer;
   if (op === "copy") return { remedy: describeCompletion(transfer) };
   return laterDeletes.length > 0
-    ? { remedy: `Nothing was deleted from ${from}. ${describeCompletion(transfer)}` }
+    ? {
+      remedy: `Nothing was deleted from ${from}. ${describeCompletion(transfer)}` +
+        describeQuotaSteps(transfer, "Then"),
+    }
     : {
-      remedy: `If ${from} still exists, move it again`,
+      remedy: `If ${from} still exists, move it again${describeQuotaSteps(transfer, "If not")}`,
       aclRemedy: "Use setAcl to remove the extra entries, which are at the end of each ACL",
     };
 }
@@ -184,6 +168,13 @@ function describeCompletion({ op, from, to }: TransferRequest): string {
   const [source, target] = [from, to].map((path) => quoteForShell(path));
   return `To complete the ${op}, run in zoon shell: "export ${source} FILE", then "import -f --if-different --acls ${target} FILE"` +
     (op === "move" ? `, then "deleteall ${source}"` : "");
+}
+
+/** @returns A further sentence of a remedy, which begins with `when`; "" without quotas. */
+function describeQuotaSteps({ quotas }: Transfer, when: string): string {
+  return quotas.length === 0
+    ? ""
+    : `. ${when}, to move the quota, run in zoon shell: ${formatQuotaSteps(quotas)}`;
 }
 
 async function deleteSource(client: ZooKeeper, transfer: Transfer, options: ApplyOptions): Promise<void> {
@@ -200,7 +191,8 @@ async function deleteSource(client: ZooKeeper, transfer: Transfer, options: Appl
   await write(client, await completePlan(client, { changes, counters: [], warnings: [] }), options, {
     remedy:
       `${to} has all znodes as they were copied. ${from} has those that are not yet deleted, with any later changes. ` +
-      `Stop the clients that write there. ${describeCompletion(transfer)}`,
+      `Stop the clients that write there. ${describeCompletion(transfer)}` +
+      describeQuotaSteps(transfer, `Then, also if ${from} no longer exists`),
     earlier: plan.changes,
   });
 }
@@ -236,25 +228,6 @@ async function write(
     if (!(error instanceof ApplyError)) throw error;
     const isPartial = error.cause instanceof MultiError && !(error.refusal instanceof NodeExistsError);
     throw await explainApply(client, error, { ...context, code: isPartial ? "PARTIAL" : undefined });
-  }
-}
-
-async function moveQuotaOrWarn(
-  client: ZooKeeper,
-  from: string,
-  to: string,
-  { signal, onLoss }: ApplyOptions,
-): Promise<void> {
-  const notMoved = (why: string) => onLoss?.(`The quota of ${from} was not moved to ${to}: ${why}`);
-  try {
-    await moveQuota(client, from, to, signal);
-  } catch (error) {
-    if (error instanceof CliError) return notMoved(error.message);
-    if (!(error instanceof ZkError)) throw error;
-    if (!(error instanceof ConnectionLossError)) return notMoved(error.reason);
-    const message =
-      `The connection was lost. All znodes were moved, but the quota of ${from} may not have been`;
-    throw failure(message, { code: "CONNECTIONLOSS", sentence: formatZkError(error), cause: error });
   }
 }
 
