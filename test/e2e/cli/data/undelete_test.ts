@@ -24,12 +24,18 @@ afterAll(async () => {
   await server.stop();
 });
 
-/** @returns The data and ACL of each znode, by path. */
-async function readAll(root: string): Promise<Map<string, string>> {
+/** @returns The czxid, and the data and ACL as text, of each znode by path. */
+async function readZnodes(root: string) {
   const paths = await zk.exists(root) === null ? [] : await listSubtree(zk, root, { signal });
-  const read = async (path: string) =>
-    [path, `${(await zk.getData(path)).text} ${showAcl((await zk.getAcl(path)).acl, true)}`] as const;
+  const read = async (path: string) => {
+    const [{ text, stat }, { acl }] = await Promise.all([zk.getData(path), zk.getAcl(path)]);
+    return [path, { czxid: stat.czxid, content: `${text} ${showAcl(acl, true)}` }] as const;
+  };
   return new Map(await Promise.all(paths.map(read)));
+}
+
+async function readAll(root: string): Promise<Record<string, string>> {
+  return Object.fromEntries([...await readZnodes(root)].map(([path, { content }]) => [path, content]));
 }
 
 /** Runs a `deleteall` in a new session. `around` gets each of its transactions in turn. */
@@ -47,10 +53,9 @@ async function deleteAll(root: string, around: (commit: () => Promise<void>) => 
   await last.catch(() => {});
 }
 
-async function undelete(path: string): Promise<string> {
+async function undelete(path: string): Promise<void> {
   const result = await runZoon(["undelete", path, "-s", server.address, "--data-dir", server.dataDir]);
   expect(result).toMatchObject({ code: 0 });
-  return result.out;
 }
 
 test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
@@ -64,8 +69,9 @@ test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
       ...[..."abcd"].flatMap((top) => ["", "/x", "/y", "/z"].map((end) => `${root}/${top}${end}`)),
     ];
     for (const path of paths) if (!path.endsWith("z")) await zk.create(path, "first");
-    /** The znodes that must come back, and the last content of each path. */
-    const [removed, last] = [new Set<string>(), new Map<string, string>()];
+    /** The czxids of the removed znodes and of their ancestors, by path, and the last content by czxid. */
+    const [removed, ancestors] = [new Map<string, number>(), new Map<string, number>()];
+    const contents = new Map<number, string>();
     let writes = 0;
     const writeAtRandom = async () => {
       const [path, count] = [pick(paths.slice(1)), ++writes];
@@ -75,7 +81,7 @@ test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
         () => zk.create(path, `created ${count}`),
         () => zk.delete(path).then(() => removed.delete(path)),
       ])().catch(() => {});
-      for (const [each, content] of await readAll(root)) last.set(each, content);
+      for (const { czxid, content } of (await readZnodes(root)).values()) contents.set(czxid, content);
     };
     let txns = 0;
     const txnsMax = seed % 2 === 0 ? Infinity : 4;
@@ -83,17 +89,19 @@ test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
       if (txns >= txnsMax && removed.size > 0) throw new Error("stopped");
       txns++;
       for (let count = txns < 8 ? 3 : 1; count > 0; count--) await writeAtRandom();
-      const before = await readAll(root);
+      const before = await readZnodes(root);
       await commit();
-      const after = await readAll(root);
-      for (const path of before.keys()) if (!after.has(path)) removed.add(path);
+      const after = await readZnodes(root);
+      for (const [path, { czxid }] of before) {
+        if (after.has(path)) continue;
+        removed.set(path, czxid);
+        for (const each of listAncestorPaths(path)) ancestors.set(each, before.get(each)!.czxid);
+      }
     });
     for (let count = 0; count < 3; count++) await writeAtRandom();
-    const kept = [...removed].flatMap((path) => [...listAncestorPaths(path), path]);
-    const expected = new Map([
-      ...kept.map((path) => [path, last.get(path)!] as const),
-      ...await readAll(root),
-    ]);
+    const restored = [...removed.keys()].flatMap((path) => [...listAncestorPaths(path), path])
+      .map((path) => [path, contents.get(removed.get(path) ?? ancestors.get(path)!)]);
+    const expected = { ...Object.fromEntries(restored), ...await readAll(root) };
     await undelete(root);
     expect(await readAll(root)).toEqual(expected);
   },
