@@ -3,6 +3,7 @@
  *
  * Reading the logs checks no permissions. So each version of the data is shown only to those who could read
  * it then, and each name only to those who could list it, by the ACLs that the logs have for that time.
+ * A znode's current ACL protects all its versions, too, and so does the last ACL of a deleted znode.
  */
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
@@ -33,24 +34,36 @@ export interface LogSource {
   readonly mayRead: PastRights;
 }
 
+/** One znode at a path, from its creation to its deletion. */
+interface Life {
+  /** By its newest ACL. Undefined until the logs contain one: they may begin after it was created. */
+  isReadable?: boolean;
+  /** True if its last or current ACL is known, and lets this session read. */
+  mayShow?: boolean;
+}
+
 /** @throws {ZkError} If the znode's current ACL forbids reading. */
 export async function readHistory(client: ZooKeeper, source: LogSource, path: string): Promise<HistoryReply> {
   const isThere = await checkReadPermission(client, path);
-  const changes: { readonly entry: HistoryEntry; readonly isReadable: boolean | undefined }[] = [];
+  const changes: { readonly entry: HistoryEntry; readonly isReadable?: boolean; readonly life: Life }[] = [];
   let count = 0;
-  /** Undefined until the logs contain an ACL: they may begin after the znode was created. */
-  let isReadable: boolean | undefined;
+  let life: Life = {};
   const note = await searchLogs(source.files.logs, withChroot(source.chroot, path), [], (change) => {
     count++;
-    if (change.acl !== undefined) isReadable = source.mayRead(change.acl);
-    changes.push({ entry: toHistoryEntry(change), isReadable });
+    if (change.kind === "create") life = {};
+    if (change.acl !== undefined) life.isReadable = source.mayRead(change.acl);
+    changes.push({ entry: toHistoryEntry(change), isReadable: life.isReadable, life });
     if (changes.length > changesMax) changes.shift();
+    if (change.kind !== "delete") return;
+    life.mayShow = life.isReadable;
+    life = {};
   });
-  // If the logs contain no ACL for the znode, its current ACL predates them and applies to all changes.
-  const isUnknownReadable = isThere && isReadable === undefined;
+  // Otherwise the logs lack the znode's deletion, and may lack its last ACL.
+  life.mayShow = isThere;
   return {
-    changes: changes.toReversed().map(({ entry, isReadable = isUnknownReadable }) =>
-      isReadable ? entry : { ...entry, data: null, isNull: undefined }
+    // If the logs contain no ACL for a znode that exists, its current ACL applies to all changes.
+    changes: changes.toReversed().map(({ entry, life, isReadable = life.isReadable === undefined }) =>
+      isReadable && life.mayShow ? entry : { ...entry, data: null, isNull: undefined }
     ),
     older: count - changes.length,
     note,

@@ -16,11 +16,12 @@ const delayMs = 300;
 const hourMs = 60 * 60_000;
 const listed = 8;
 
-export function Greeting({ ensemble, isLocal }: {
+export function Greeting({ ensemble, isLocal, returns }: {
   readonly ensemble: EnsembleView;
   readonly isLocal: boolean;
+  readonly returns: number;
 }) {
-  const { reply, problem } = useRecipes(refreshMs, delayMs);
+  const { reply, problem, staleMs } = useRecipes(returns, refreshMs, delayMs);
   const deleted = useDeleted(isLocal);
   const { text, tone } = summarizeEnsemble(ensemble);
   const changes = [...reply?.changes ?? [], ...deleted].sort((one, other) => other.atMs - one.atMs);
@@ -30,7 +31,12 @@ export function Greeting({ ensemble, isLocal }: {
   const gap = reply?.limit ??
     (reply?.unread ? `${formatCount(reply.unread, "znode")} could not be read` : null);
   const isComplete = reply !== null && gap === null;
-  const incomplete = gap && <p class="quiet">The list is incomplete: {gap}.</p>;
+  const incomplete = (
+    <>
+      {staleMs !== null && <p class="quiet">This is the state of {formatDuration(staleMs)} ago.</p>}
+      {gap && <p class="quiet">The list is incomplete: {gap}.</p>}
+    </>
+  );
   return (
     <section class="greeting" aria-label="At a glance">
       <div class="quorum">

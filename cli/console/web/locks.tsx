@@ -2,7 +2,7 @@
 import type { RecipeKind, RecipeMember, RecipeView } from "../messages.ts";
 import { toHref } from "./route.ts";
 import { Session } from "./session.tsx";
-import { escapeInvisible, formatInteger, formatTimeAgo } from "./text.ts";
+import { escapeInvisible, formatDuration, formatInteger, formatTimeAgo } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 
@@ -15,8 +15,8 @@ const groups: readonly (readonly [title: string, kinds: readonly RecipeKind[]])[
   ["Groups", ["group"]],
 ];
 
-export function Locks() {
-  const { reply, problem } = useRecipes(refreshMs);
+export function Locks({ returns }: { readonly returns: number }) {
+  const { reply, problem, staleMs } = useRecipes(returns, refreshMs);
 
   if (problem !== null) {
     return (
@@ -35,7 +35,10 @@ export function Locks() {
   const { recipes, znodes, unread, limit } = reply;
   return (
     <div class="page">
-      {recipes.length === 0 && <Empty />}
+      {staleMs !== null && <p class="notice">This is the state of {formatDuration(staleMs)} ago.</p>}
+      {recipes.length === 0 && (
+        <Empty isComplete={limit === null && unread === 0} isCurrent={staleMs === null} />
+      )}
       {groups.map(([title, kinds]) => {
         const own = recipes.filter(({ kind }) => kinds.includes(kind));
         return own.length > 0 && (
@@ -56,10 +59,18 @@ export function Locks() {
   );
 }
 
-function Empty() {
+function Empty({ isComplete, isCurrent }: { readonly isComplete: boolean; readonly isCurrent: boolean }) {
+  if (!isComplete) {
+    return (
+      <div class="empty">
+        <h2>Only a part of the tree was searched</h2>
+        <p>Locks, leaders and services may be in the rest.</p>
+      </div>
+    );
+  }
   return (
     <div class="empty">
-      <h2>No locks, leaders or services at the moment</h2>
+      <h2>No locks, leaders or services {isCurrent ? "at the moment" : "at that time"}</h2>
       <p>
         They appear here automatically. Try it: <code>zoon lock /locks/job -- sleep 60</code>
       </p>

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
 import type { ConnectionView, PageEvents } from "../messages.ts";
 import { type Contact, listen } from "./api.ts";
-import { hasDrafts } from "./changes/drafts.ts";
+import { forgetAllDrafts, hasDrafts } from "./changes/drafts.ts";
 import { Keys } from "./keys.tsx";
 import { hasLogin, logOut } from "./login.ts";
 import { LoginPage } from "./login_page.tsx";
@@ -29,6 +29,8 @@ function App() {
   const [contact, setContact] = useState<Contact>("open");
   /** Why the console refused the event stream; empty if it did not. */
   const [reason, setReason] = useState("");
+  /** True from a refused login until the console has accepted the next. Nothing is shown meanwhile. */
+  const [isLockedOut, setIsLockedOut] = useState(false);
   const listening = useRef(() => {});
   /** Counts changes of the tree and of the selected znode. */
   const [treeChanges, setTreeChanges] = useState(0);
@@ -47,18 +49,31 @@ function App() {
     const onContact = (next: Contact, why: string) => {
       setContact(next);
       setReason(why);
+      if (next !== "refused") return;
+      setIsLockedOut(true);
+      setHello(null);
+      setSession(null);
+      setEnsemble(nothingKnown);
     };
     const comeBack = () => setReturns((count) => count + 1);
     listening.current = () =>
       listen({
         hello(next) {
           const before = last;
+          // Only its own user gets back what was typed, and the place in the tree.
+          if (before !== null && before.user !== next.user) {
+            forgetAllDrafts();
+            setIsLockedOut(true);
+            history.replaceState(null, "", location.pathname);
+            return location.reload();
+          }
           last = next;
           // If the console's version has changed, reload to get the matching page.
           if (before !== null && before.version !== next.version && !hasDrafts()) return location.reload();
           // What the page read before this stream began may have changed since.
           comeBack();
           setHello(next);
+          setIsLockedOut(false);
           // The title tells browser tabs apart.
           document.title = `Zoon console · ${formatEnsembleName(next)}`;
         },
@@ -130,23 +145,24 @@ function App() {
           }}
         />
       )}
-      {/* Only hidden: what was typed is there after another login. */}
-      <main hidden={contact === "refused"}>
-        {/* Only hidden in other views: open znodes and begun changes stay. */}
-        {wasInTree.current && (
-          <TreePage
-            path={route.path}
-            isShown={route.view === "tree"}
-            abilities={abilities}
-            treeChanges={treeChanges + returns}
-            znodeChange={znodeChange}
-            returns={returns}
-            ensemble={ensemble}
-          />
-        )}
-        {route.view === "servers" && <EnsemblePage ensemble={ensemble} abilities={abilities} />}
-        {route.view === "locks" && <Locks />}
-      </main>
+      {!isLockedOut && (
+        <main>
+          {/* Only hidden in other views: open znodes and begun changes stay. */}
+          {wasInTree.current && (
+            <TreePage
+              path={route.path}
+              isShown={route.view === "tree"}
+              abilities={abilities}
+              treeChanges={treeChanges + returns}
+              znodeChange={znodeChange}
+              returns={returns}
+              ensemble={ensemble}
+            />
+          )}
+          {route.view === "servers" && <EnsemblePage ensemble={ensemble} abilities={abilities} />}
+          {route.view === "locks" && <Locks returns={returns} />}
+        </main>
+      )}
     </>
   );
 }

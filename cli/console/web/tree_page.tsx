@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
 import type { Written } from "../messages.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
@@ -32,6 +32,9 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
   const [isDeleting, setIsDeleting] = useState(false);
   /** The last write that can be undone, or has failed or lost something; null once it is dismissed. */
   const [written, setWritten] = useState<Written | null>(null);
+  /** The znode whose unsaved edits are to be opened. After a new login, that is the selected one. */
+  const [resumed, setResumed] = useState<string | null>(path);
+  useEffect(() => setResumed((each) => each === path ? each : null), [path]);
   const onWritten = (next: Written) => {
     if (next.problem || next.losses?.length || (next.deletion && abilities.hasHistory)) setWritten(next);
   };
@@ -63,8 +66,9 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
         </div>
         {drafts.size > 0 && (
           <p class="marked drafts">
-            Unsaved edits: {[...drafts].map((each) => (
-              <a key={each} href={toHref(each)}>
+            Unsaved edits:{" "}
+            {[...drafts].map((each) => (
+              <a key={each} href={toHref(each)} onClick={() => setResumed(each)}>
                 <Path path={each} />
               </a>
             ))}
@@ -96,11 +100,14 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
           <ZnodePanel
             key={path}
             path={path}
+            opensDraft={resumed === path}
             onWritten={onWritten}
             abilities={abilities}
             changes={returns + (znodeChange.path === path ? znodeChange.count : 0)}
           >
-            {path === "/" && isShown && <Greeting key="greeting" ensemble={ensemble} isLocal={isLocal} />}
+            {path === "/" && isShown && (
+              <Greeting key="greeting" ensemble={ensemble} isLocal={isLocal} returns={returns} />
+            )}
           </ZnodePanel>
         )}
       {written !== null && (

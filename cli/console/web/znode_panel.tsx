@@ -31,15 +31,19 @@ interface Shown {
 
 export type Abilities = Pick<PageEvents["hello"], "mayWrite" | "hasHistory" | "isLocal">;
 
-export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes, onWritten, children }: {
-  readonly path: string;
-  readonly abilities: Abilities;
-  /** Incremented when the znode changes. */
-  readonly changes: number;
-  readonly onWritten: (written: Written) => void;
-  /** Content shown above the data. */
-  readonly children?: ComponentChildren;
-}) {
+export function ZnodePanel(
+  { path, opensDraft, abilities: { mayWrite, hasHistory }, changes, onWritten, children }: {
+    readonly path: string;
+    /** True to open the forms that have unsaved edits. */
+    readonly opensDraft: boolean;
+    readonly abilities: Abilities;
+    /** Incremented when the znode changes. */
+    readonly changes: number;
+    readonly onWritten: (written: Written) => void;
+    /** Content shown above the data. */
+    readonly children?: ComponentChildren;
+  },
+) {
   const [shown, setShown] = useState<Shown | null>(null);
   const [problem, setProblem] = useState<Error | null>(null);
   const [change, setChange] = useState<Change | null>(null);
@@ -72,11 +76,12 @@ export function ZnodePanel({ path, abilities: { mayWrite, hasHistory }, changes,
     };
   }, [path, changes, reads]);
   // Without the znode there are no buttons that open a draft.
+  const needsDraft = problem !== null || (opensDraft && shown !== null);
   useEffect(() => {
-    if (problem === null || change !== null) return;
+    if (!needsDraft || change !== null) return;
     // An effect runs late, so a click may have opened a form meanwhile.
     setChange((open) => open ?? listDrafts().find((draft) => draft.path === path)?.change ?? null);
-  }, [problem, change]);
+  }, [needsDraft, change]);
 
   const form = change !== null && (
     <ChangeForm

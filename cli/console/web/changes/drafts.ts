@@ -44,6 +44,10 @@ export function forgetDrafts(form: string): void {
   drafts.delete(form);
 }
 
+export function forgetAllDrafts(): void {
+  drafts.clear();
+}
+
 /** Like `useState` for a form field. The initial value does not count as a draft. */
 export function useDraft<T>(form: string, field: string, start: T): readonly [T, (next: T) => void] {
   const [first] = useState(start);

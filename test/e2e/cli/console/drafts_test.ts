@@ -148,4 +148,59 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await setAcl("/quiet", "world:anyone:r");
     await page.browser.untilText("world:anyone read");
   });
+
+  test("the link to unsaved edits opens their form", async () => {
+    await plant("/paused");
+    await using page = await open("/paused");
+    await page.browser.click("Edit");
+    await page.fill("textarea", "mine");
+    await page.show("/");
+    await page.clickOn(".drafts a");
+    await page.browser.until(`document.querySelector("textarea")?.value === "mine"`);
+  });
+
+  test("nothing on the page outlives its user, who gets the drafts back", async () => {
+    await plant("/gate", "/vault");
+    await fixture.zk.setData("/vault", "SECRET");
+    await setAcl("/vault", entryFor("ann:secret"));
+    await setAcl("/gate", `${entryFor("ann:secret")},${entryFor("bob:other", "r")}`);
+    await using page = await open("/vault", "--login", "/gate");
+    const logIn = async (user: string, password: string) => {
+      await page.fill("form.login [name=user]", user);
+      await page.fill("form.login [name=password]", password);
+      await page.clickOn("form.login button");
+    };
+    const readPage = () =>
+      page.browser.evaluate<string>(
+        `document.body.textContent + [...document.querySelectorAll("input, textarea")].map((each) => each.value)`,
+      );
+    // The console refuses the next event stream, which this tab opens when another one leaves.
+    const revoke = async () => {
+      await page.browser.evaluate(`{
+        const name = JSON.stringify({ authorization: "Basic " + sessionStorage.getItem("zoon-login") });
+        sessionStorage.setItem("zoon-login", btoa("ann:revoked"));
+        const channel = new BroadcastChannel(name);
+        channel.postMessage({ kind: "reading", sinceMs: Infinity });
+        channel.postMessage({ kind: "left" });
+      }`);
+      await page.browser.untilText("This login is wrong");
+      expect(await readPage()).not.toContain("SECRET");
+    };
+    await logIn("ann", "secret");
+    await page.browser.click("Edit");
+    await page.fill("textarea", "SECRET, edited");
+    await page.clickOn("input[name=data]");
+    await page.fill("form.search input", "SECRET");
+    await page.browser.evaluate(`document.querySelector("form.search").requestSubmit()`);
+    await page.browser.untilText("1 found in");
+    await revoke();
+    await logIn("ann", "secret");
+    await page.browser.until(`document.querySelector("textarea")?.value === "SECRET, edited"`);
+    await revoke();
+    await logIn("bob", "other");
+    await page.browser.untilText("bob, may write");
+    await page.browser.click("vault");
+    await page.browser.untilText("No permission");
+    expect(await readPage()).not.toMatch(/SECRET|Unsaved/);
+  });
 });

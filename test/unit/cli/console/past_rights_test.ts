@@ -88,7 +88,14 @@ async function serveLog(log: string) {
 test.each([
   ["setData /open", ["0"]],
   ["setData /gone", []],
-  ["create /gone open, setData /gone", ["1", "0"]],
+  ["create /gone open, setData /gone, delete /gone", ["1", "0"]],
+  ["create /gone open, setData /gone", []],
+  ["create /gone open, setACL /gone closed, delete /gone", []],
+  ["create /gone open, setACL /gone closed, setACL /gone open, delete /gone", ["0"]],
+  ["create /open open, setACL /open closed, delete /open, create /open open", ["3"]],
+  ["create /open open, setACL /open closed, create /open open", ["2"]],
+  ["create /open open, delete /open, create /open closed, setACL /open open", ["0"]],
+  ["setData /open, delete /open, create /open open", ["2"]],
   ["setData /open, setACL /open open, setData /open", ["2"]],
   ["create /open closed, setData /open, setACL /open open, setData /open", ["3"]],
 ])("the history of %p shows the data %j", async (log, shown) => {
