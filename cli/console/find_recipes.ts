@@ -144,7 +144,8 @@ async function readSemaphore(
   names: readonly string[],
 ): Promise<RecipeLine | null> {
   const { places, queue } = semaphoreParts;
-  if (!names.includes(places) || !names.includes(queue)) return null;
+  // The queue is a container, so the server deletes it while nobody waits.
+  if (!names.includes(places)) return null;
   const lists = await Promise.all([places, queue].map((name) => listChildren(client, childPath(path, name))));
   return recognizeSemaphore(lists[0], lists[1]);
 }

@@ -50,10 +50,27 @@ export interface RecipeLine {
  * Curator's LeaderSelector, kazoo's Election and `zoon elect` name their znodes as locks do. Then only a word
  * in the path can tell which it is.
  */
-const pathWords: readonly (readonly [RegExp, RecipeKind])[] = [
-  [/(?:^|[^a-z])(?:elect|elections?|leaders?|leadership)(?![a-z])/i, "election"],
-  [/(?:^|[^a-z])(?:locks?|locking|mutex|mutexes)(?![a-z])/i, "lock"],
+const pathWords: readonly (readonly [string, RecipeKind])[] = [
+  ["elect|elections?|leaders?|leadership", "election"],
+  ["locks?|locking|mutex|mutexes", "lock"],
 ];
+
+/** A word that is a whole name, as in `/locks/leader-board`, counts more than a part of a name. */
+const pathPatterns = [["/", "/|$"], ["^|[^a-z]", "[^a-z]|$"]].map(([before, after]) =>
+  pathWords.map(([words, kind]) => ({
+    pattern: new RegExp(`(?:${before})(?:${words})(?:${after})`, "i"),
+    kind,
+  }))
+);
+
+function guessKindFromPath(path: string): RecipeKind {
+  for (const patterns of pathPatterns) {
+    const kinds = patterns.filter(({ pattern }) => pattern.test(path));
+    if (kinds.length > 1) break;
+    if (kinds.length === 1) return kinds[0].kind;
+  }
+  return "lock or election";
+}
 
 /**
  * @param path Where they are.
@@ -64,9 +81,7 @@ export function recognizeRecipe(names: readonly string[], path: string = ""): Re
   if (members.length === 0) return null;
   // kazoo's read-write lock gives writers the same znode names as its plain lock.
   const named = members.find((each) => each.kind === "read-write lock")?.kind ?? members[0].kind;
-  const kind = named === "lock"
-    ? pathWords.find(([word]) => word.test(path))?.[1] ?? "lock or election"
-    : named;
+  const kind = named === "lock" ? guessKindFromPath(path) : named;
   members.sort((one, other) => (one.number ?? 0) - (other.number ?? 0));
   const firstExclusive = members.findIndex(({ isShared }) => !isShared);
   return {

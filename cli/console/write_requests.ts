@@ -3,9 +3,17 @@
  * the write goes on only if that sees what the preview saw.
  */
 import { z } from "zod";
-import { type Acl, ErrorCode, NoNodeError, Perms, type ZooKeeper } from "../../mod.ts";
+import {
+  type Acl,
+  ConnectionLossError,
+  ErrorCode,
+  NoNodeError,
+  Perms,
+  SessionExpiredError,
+  type ZooKeeper,
+} from "../../mod.ts";
 import { createWithoutStat } from "../../src/client/internals.ts";
-import { computeAclKey, isOpenAcl, parseAclEntry } from "../lib/kit/text/acl_text.ts";
+import { computeAclKey, hasHiddenHash, isOpenAcl, parseAclEntry } from "../lib/kit/text/acl_text.ts";
 import {
   blankAtEdgeProblem,
   describeWrongId,
@@ -16,6 +24,7 @@ import {
   showAcl,
 } from "../lib/subtrees/acls.ts";
 import { findParent, inheritAcl, readParentAcl } from "../lib/subtrees/inherited_acl.ts";
+import { isOutcomeUnknown } from "../lib/kit/error_text.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { checkPath } from "../lib/kit/path_check.ts";
 import { hex } from "../lib/kit/text/hex.ts";
@@ -30,6 +39,7 @@ import { checkDataSize } from "../lib/connect/large_requests.ts";
 
 /** Maximum number of znodes in one copy: all of them are in memory at once. */
 const copyMax = 100_000;
+const nothingWritten = "Nothing was written.";
 
 /** Parsing throws the shell's {@link CliError} for an invalid path. */
 export const znodePath = z.string().max(10_000).transform((text) => checkPath(text));
@@ -71,7 +81,9 @@ type Write<Op = string> = z.infer<typeof writeRequest> & { readonly op: Op };
 
 /** @throws {ZkError} @throws {CliError} If its dry run refused it. @throws {WriteError} */
 export async function write(context: WriteContext, change: Write): Promise<Written> {
-  const { seen, isCoveredBy, apply } = await runDry(context, change);
+  const { seen, isCoveredBy, apply } = await runDry(context, change).catch((error: unknown) => {
+    throw isConnectionError(error) ? new WriteError(error, nothingWritten) : error;
+  });
   if (!(isCoveredBy?.(change.seen ?? "") ?? seen === change.seen)) {
     const way = change.op === "deleteAll"
       ? ". If clients keep creating znodes, use the shell's deleteall"
@@ -87,9 +99,16 @@ export async function write(context: WriteContext, change: Write): Promise<Writt
     onLoss: (loss) => losses.push(loss),
     onDeletion: (done) => deletion = done,
   }).catch((error) => {
-    throw error instanceof WriteError ? error : new WriteError(error);
+    if (error instanceof WriteError) throw error;
+    // Other failures say themselves what was written.
+    const isUnsent = isConnectionError(error) && !isOutcomeUnknown(error);
+    throw new WriteError(error, isUnsent ? nothingWritten : undefined);
   });
   return { losses, deletion };
+}
+
+function isConnectionError(error: unknown): boolean {
+  return error instanceof ConnectionLossError || error instanceof SessionExpiredError;
 }
 
 /** @throws {ZkError} @throws {CliError} If the write would be refused. */
@@ -159,6 +178,13 @@ async function checkVersion(
 function readAcl(change: Write<"setAcl">, oldAcl: readonly Acl[], allows: PastRights): Acl[] {
   const complaints: string[] = [];
   const acl = change.acl.flatMap((text) => parseAclEntry(text, complaints) ?? []);
+  const shown = oldAcl.map((entry) => hasHiddenHash([entry]) ? { ...entry, perms: 0 } : entry);
+  if (hasHiddenHash(oldAcl) && hasHiddenHash(acl) && !allows(shown, Perms.admin, true)) {
+    throw failure(
+      "This console lacks the admin permission (a) for the znode, so the server hides the password hashes, " +
+        "and would refuse a new ACL. Use a login that has that permission.",
+    );
+  }
   for (const form of new Set(acl.map(findViolatedIdSyntax))) {
     if (form) complaints.push(`An entry is not ${form}`);
   }

@@ -100,7 +100,7 @@ export async function buildDataViews(packed: Uint8Array<ArrayBuffer>): Promise<R
 
 /** @returns Indented JSON, with dates beside timestamps; null unless it is an object or array. */
 function formatJsonView(text: string): string | null {
-  const json = indentJson(text, true);
+  const json = indentJson(text.replace(/^\uFEFF/, ""), true);
   return json && escapeInvisibleKeepingLines(json).replace(
     /^(\s*(?:"(?:[^"\\]|\\.)*": )?)(\d{10}|\d{13}|"\d{13}")(,?)$/gm,
     (line, _before, digits) => `${line}${formatDateNote(digits.replaceAll('"', ""))}`,

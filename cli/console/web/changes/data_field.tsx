@@ -3,12 +3,13 @@
  * unpacked.
  */
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { isSameBytes } from "../../../../src/base/bytes.ts";
 import { decodeUtf8, isReadable } from "../data_view.ts";
 import { pack, unpack } from "../gzip.ts";
 import { indentJson } from "../indent_json.ts";
 import { useDraft } from "./drafts.ts";
 import { formatCounter, formatHex, parseCounter, parseHex } from "./hex_text.ts";
-import { keepLineEnds, toLineFeeds } from "./line_ends.ts";
+import { fromFieldText, toFieldText } from "./field_text.ts";
 
 /** Longer data cannot be edited in hexadecimal. */
 const hexBytesMax = 64 * 1024;
@@ -46,8 +47,11 @@ export function DataField({ form: owner, before, onChange }: {
     const [form, active] = [field.current?.form, document.activeElement];
     if (form === active || form?.contains(active) === false) field.current?.focus();
   }, [draft === null]);
+  const [unpacked] = useState(() => unpack(before));
+  /** Packing takes a moment, so an earlier edit may finish after a later one. */
+  const latest = useRef<Draft>(null);
   useEffect(() => {
-    void unpack(before).then(({ bytes, packing, isCut }) => {
+    void unpacked.then(({ bytes, packing, isCut }) => {
       const isPacked = packing !== null && !isCut;
       setStart(toDraft(isPacked ? bytes : before, isPacked));
     });
@@ -56,16 +60,23 @@ export function DataField({ form: owner, before, onChange }: {
 
   const take = async (next: Draft) => {
     setTyped(next.form === start?.form && next.text === start.text ? null : next);
+    latest.current = next;
     try {
       const bytes = encodeDraft(next);
       setProblem("");
-      onChange(next.isPacked ? await pack(bytes) : bytes);
+      if (!next.isPacked) return onChange(bytes);
+      // Packing the same content again gives other bytes.
+      const old = await unpacked;
+      const packed = old.packing !== null && isSameBytes(bytes, old.bytes) ? before : await pack(bytes);
+      if (latest.current === next) onChange(packed);
     } catch (error) {
       setProblem(`${(error as Error).message}.`);
       onChange(null);
     }
   };
-  const formatted = useMemo(() => draft?.form === "text" ? indentJson(draft.text) : null, [draft]);
+  const formatted = useMemo(() => draft?.form === "text" ? indentJson(toFieldText(draft.text)) : null, [
+    draft,
+  ]);
   if (draft === null) return null;
   const change = (form: Form) => {
     try {
@@ -88,15 +99,15 @@ export function DataField({ form: owner, before, onChange }: {
     }
   };
   const forms: readonly Form[] = draft.counterBytes > 0 ? ["number", "hex"] : ["text", "hex"];
-  const shown = toLineFeeds(draft.text);
+  const shown = toFieldText(draft.text);
   const edit = (text: string) =>
-    take({ ...draft, text: keepLineEnds(draft.text, text, (start ?? draft).text) });
+    take({ ...draft, text: fromFieldText(draft.text, text, (start ?? draft).text) });
   return (
     <div class="field">
       <div class="bar">
         <label for="data">Data</label>
         <small role="status">
-          {problem || (draft.form === "text" ? describeJsonValidity(draft.text) : "")}
+          {problem || (draft.form === "text" ? describeJsonValidity(shown) : "")}
           {draft.isPacked && " Shown decompressed. It is gzipped again when saved."}
         </small>
         {formatted !== null && formatted !== shown && (

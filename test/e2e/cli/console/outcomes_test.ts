@@ -2,6 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { startProxy } from "../../../kit/network/proxy.ts";
+import { startServer } from "../../../kit/processes/server.ts";
 import { chromium } from "./browser.ts";
 import { openPage, useServer } from "./open_page.ts";
 
@@ -133,5 +134,38 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await using page = await open("locks");
     await page.browser.untilText("10.0.0.4:80");
     expect(await page.read(".card")).not.toMatch(/no name|more/);
+  });
+
+  test('"Put back" restores what was written after the dry run, and not what was deleted then', async () => {
+    await plant("/busy-a/config", "/busy-a/withdrawn", "/busy-b");
+    let meddled: Promise<unknown> | undefined;
+    using proxy = await startProxy(fixture.server.address, () => ({
+      async onRequest(frame) {
+        if (frame.length < 12 || frame.readInt32BE(8) !== OpCode.getChildrenRecursive) return;
+        await (meddled ??= fixture.zk.multi().setData("/busy-a/config", "new").delete("/busy-a/withdrawn")
+          .create("/busy-b/order", "17").commit());
+      },
+    }));
+    await using page = await openPage(["-s", proxy.address, "--log-dir", fixture.server.dataDir], "/");
+    for (const name of ["busy-a", "busy-b"]) await page.clickOn(`[aria-label="Mark ${name}"]`);
+    await page.browser.click("Delete …");
+    await page.confirm();
+    await page.browser.click("Put back");
+    await page.browser.until(`!document.querySelector(".undo")`);
+    const read = async (path: string) => (await fixture.zk.getData(path)).text;
+    expect([await read("/busy-a/config"), await read("/busy-b/order"), await has("/busy-a/withdrawn")])
+      .toEqual(["new", "17", false]);
+  });
+
+  test("a save while no server answers says that nothing was written", async () => {
+    await using server = await startServer();
+    await using page = await openPage(["-s", server.address, "--session-timeout", "4s"], "/");
+    await page.browser.click("Edit");
+    await page.fill("textarea", "mine");
+    await page.preview();
+    await server.stop();
+    await page.browser.untilText("No server answers");
+    await page.submit();
+    await page.browser.untilText("Nothing was written.");
   });
 });

@@ -1,8 +1,11 @@
 /** A view changes no data, and a card says only what it knows. */
 import { describe, expect, test } from "bun:test";
+import { connect, Perms } from "../../../../mod.ts";
 import { Services } from "../../../../recipes.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
+import { startServer } from "../../../kit/processes/server.ts";
 import { chromium } from "./browser.ts";
-import { useServer } from "./open_page.ts";
+import { openPage, useServer } from "./open_page.ts";
 
 describe.skipIf(chromium === null)("in a browser", () => {
   const fixture = useServer();
@@ -83,5 +86,67 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await page.browser.evaluate(`document.querySelector("form.search").requestSubmit()`);
     await page.browser.untilText("1 found in");
     expect(await page.read(".results li bdi")).toBe("/");
+  });
+
+  test("text that is typed at the start goes after the BOM, and JSON with a BOM is valid", async () => {
+    await fixture.zk.create("/bom", "\uFEFF[1]");
+    await using page = await open("/bom");
+    await page.browser.click("Edit");
+    await page.browser.untilText("Valid JSON.");
+    await page.browser.until(`document.activeElement.matches("textarea")`);
+    await page.browser.evaluate(`document.activeElement.setSelectionRange(0, 0)`);
+    await page.browser.type(" ");
+    await page.preview();
+    await page.confirm();
+    expect(Buffer.from((await fixture.zk.getData("/bom")).data!).toString()).toBe("\uFEFF [1]");
+  });
+
+  test("a new line in a text with CRs is typed where the cursor is", async () => {
+    await fixture.zk.create("/cr", "a\rb\rc");
+    await using page = await open("/cr");
+    await page.browser.click("Edit");
+    await page.browser.until(`document.activeElement.matches("textarea")`);
+    await page.browser.evaluate(`document.activeElement.setSelectionRange(2, 2)`);
+    for (const key of "\nX") await page.browser.type(key);
+    await page.preview();
+    await page.confirm();
+    expect((await fixture.zk.getData("/cr")).text).toBe("a\r\rXb\rc");
+  });
+
+  test("gzipped data whose edit was taken back cannot be saved", async () => {
+    await fixture.zk.create("/packed", Bun.gzipSync("text", { level: 0 }));
+    await using page = await open("/packed");
+    await page.browser.click("Edit");
+    const submit = `document.querySelector("form.change button[type=submit]")`;
+    await page.fill("textarea", "texts");
+    await page.browser.until(`!${submit}.disabled`);
+    await page.fill("textarea", "text");
+    await page.browser.until(`${submit}.disabled`);
+  });
+
+  test("cards show their age during an outage, and follow the servers after it", async () => {
+    await using server = await startServer();
+    await using zk = await connect(server.address);
+    await zk.create("/locks/job/lock-0000000001", "first", { parents: true });
+    using proxy = await startProxy(server.address);
+    await using page = await openPage(["-s", proxy.address], "locks");
+    await page.browser.untilText("holder first");
+    proxy.pause();
+    await zk.multi().delete("/locks/job/lock-0000000001").create("/locks/job/lock-0000000002", "second")
+      .commit();
+    await page.browser.untilText("This is the state of");
+    proxy.resume();
+    await page.browser.untilText("holder second");
+    await page.browser.until(`!document.querySelector(".page .notice")`);
+  });
+
+  test("a scan that has left out znodes does not say that there are no locks", async () => {
+    await using server = await startServer();
+    await using zk = await connect(server.address);
+    await zk.create("/closed/lock-0000000001", "", { parents: true });
+    await zk.setAcl("/closed", [{ scheme: "world", id: "anyone", perms: Perms.admin }]);
+    await using page = await openPage(["-s", server.address], "locks");
+    await page.browser.untilText("Only a part of the tree was searched");
+    expect(await page.read("main")).not.toContain("No locks");
   });
 });

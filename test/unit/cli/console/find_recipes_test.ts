@@ -65,3 +65,9 @@ test("the participants of a recipe are not asked for children, but other znodes 
   ]);
   expect(tree.requests.filter((request) => /^getChildren .*\d$/.test(request))).toEqual([]);
 });
+
+test("a semaphore is found after the server has deleted its empty queue", async () => {
+  const tree = new FakeTree().add("/pool", "/pool/leases", "/pool/leases/lease-0000000001");
+  const { recipes } = await findRecipes(fakeZooKeeper(tree), "/", new AbortController().signal);
+  expect(recipes).toMatchObject([{ path: "/pool", kind: "semaphore", members: [{ state: "holds" }] }]);
+});

@@ -36,7 +36,9 @@ describe("recipes are recognised by the names of their znodes", () => {
     expect(recognizeRecipe(names, "/app/election/web")?.kind).toBe("election");
     expect(recognizeRecipe(names, "/report-leader")?.kind).toBe("election");
     expect(recognizeRecipe(names, "/app/jobs-lock")?.kind).toBe("lock");
-    for (const path of ["/selection/electric", "/clocks/blocked", "/jobs"]) {
+    expect(recognizeRecipe(names, "/locks/leader-board")?.kind).toBe("lock");
+    expect(recognizeRecipe(names, "/elections/db-lock")?.kind).toBe("election");
+    for (const path of ["/locks/leader", "/leader-lock", "/selection/electric", "/clocks/blocked", "/jobs"]) {
       expect(recognizeRecipe(names, path)?.kind).toBe("lock or election");
     }
   });
