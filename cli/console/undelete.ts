@@ -65,9 +65,10 @@ export async function runUndoDry(
       const plans: Plan[] = [];
       const failures = new Map<string, ZkError | CliError>();
       for (const [at, path] of restorable.entries()) {
-        // A delete with an unknown outcome may have removed nothing.
-        if (!found.has(roots[at])) continue;
         try {
+          if (!found.has(roots[at])) {
+            throw failure(`The logs show nothing that this delete removed from ${path}`);
+          }
           const plan = await planUndelete(client, old, mayRead, path, signal);
           await applyRestore(client, plan, { ...options, remedy: 'Press "Put back" again to continue' });
           plans.push(plan);

@@ -161,7 +161,7 @@ describe.skipIf(chromium === null)("in a browser", () => {
 
   test("nothing on the page outlives its user, who gets the drafts back", async () => {
     await plant("/gate", "/vault");
-    await fixture.zk.setData("/vault", "SECRET");
+    await fixture.zk.setData("/vault", "TREASURE");
     await setAcl("/vault", entryFor("ann:secret"));
     await setAcl("/gate", `${entryFor("ann:secret")},${entryFor("bob:other", "r")}`);
     await using page = await open("/vault", "--login", "/gate");
@@ -184,23 +184,23 @@ describe.skipIf(chromium === null)("in a browser", () => {
         channel.postMessage({ kind: "left" });
       }`);
       await page.browser.untilText("This login is wrong");
-      expect(await readPage()).not.toContain("SECRET");
+      expect(await readPage()).not.toContain("TREASURE");
     };
     await logIn("ann", "secret");
     await page.browser.click("Edit");
-    await page.fill("textarea", "SECRET, edited");
+    await page.fill("textarea", "TREASURE, edited");
     await page.clickOn("input[name=data]");
-    await page.fill("form.search input", "SECRET");
+    await page.fill("form.search input", "TREASURE");
     await page.browser.evaluate(`document.querySelector("form.search").requestSubmit()`);
     await page.browser.untilText("1 found in");
     await revoke();
     await logIn("ann", "secret");
-    await page.browser.until(`document.querySelector("textarea")?.value === "SECRET, edited"`);
+    await page.browser.until(`document.querySelector("textarea")?.value === "TREASURE, edited"`);
     await revoke();
     await logIn("bob", "other");
     await page.browser.untilText("bob, may write");
     await page.browser.click("vault");
     await page.browser.untilText("No permission");
-    expect(await readPage()).not.toMatch(/SECRET|Unsaved/);
+    expect(await readPage()).not.toMatch(/TREASURE|Unsaved/);
   });
 });
