@@ -1,5 +1,12 @@
 /** Deletes whole subtrees, although others may change them meanwhile. */
-import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
+import {
+  MultiError,
+  NoAuthError,
+  NoNodeError,
+  NotEmptyError,
+  type Transaction,
+  type ZooKeeper,
+} from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { ifMissing } from "../../../src/client/errors.ts";
 import { failure } from "../kit/errors.ts";
@@ -57,7 +64,6 @@ export async function deleteSubtree(
   const atOnce = options.batch === undefined ? await deleteInOneRequest(client, root) : null;
   if (atOnce !== null) return atOnce;
   let deleted = 0;
-  let isAnnounced = false;
   for (let round = 1;; round++) {
     const before = deleted;
     let found = 1;
@@ -71,13 +77,8 @@ export async function deleteSubtree(
     };
     try {
       for await (const paths of listChildrenFirst(client, root, { signal, onFound: onListed })) {
-        const groups = groupPaths(paths, Math.max(batch, 1));
-        if (!isAnnounced && (groups.length > 1 || paths.at(-1) !== root)) {
-          await announceDeletion(client, root);
-          isAnnounced = true;
-        }
-        if (batch > 0) await deleteInBatches(client, groups, signal, done);
-        else await deleteOneByOne(client, paths, signal, done);
+        if (batch > 0) await deleteInBatches(client, root, groupPaths(paths, batch), signal, done);
+        else await deleteOneByOne(client, root, paths, signal, done);
       }
       return deleted;
     } catch (error) {
@@ -115,18 +116,16 @@ async function* listChildrenFirst(
 }
 
 /**
- * Names the root in the txn log, by a multi that changes nothing. If the deletion stops halfway, this is how
- * `findLastDeletion` tells its deletes from those of other clients.
+ * Names the root in the txn log. If the deletion stops halfway, this is how `findLastDeletion` tells its
+ * deletes from those of other clients. They may check a parent, too, but not twice.
  */
-async function announceDeletion(client: ZooKeeper, root: string): Promise<void> {
-  await client.multi().check(root, -1).commit().catch((error: unknown) => {
-    // The deletes report a missing or protected root.
-    if (!(error instanceof MultiError)) throw error;
-  });
+function announceDeletion(multi: Transaction, root: string): void {
+  multi.check(root, -1).check(root, -1);
 }
 
 async function deleteInBatches(
   client: ZooKeeper,
+  root: string,
   groups: readonly (readonly string[])[],
   signal: AbortSignal,
   done: (count: number) => void,
@@ -134,6 +133,7 @@ async function deleteInBatches(
   // The server executes them in this order, so children are deleted before their parents.
   await forEachPipelined(groups, multisMax, signal, async (some) => {
     const multi = client.multi();
+    if (some.at(-1) !== root) announceDeletion(multi, root);
     for (const path of some) multi.delete(path);
     await multi.commit();
     done(some.length);
@@ -142,10 +142,16 @@ async function deleteInBatches(
 
 async function deleteOneByOne(
   client: ZooKeeper,
+  root: string,
   paths: readonly string[],
   signal: AbortSignal,
   done: (count: number) => void,
 ): Promise<void> {
+  if (paths.length > 1) {
+    const multi = client.multi();
+    announceDeletion(multi, root);
+    await multi.commit();
+  }
   await forEachPipelined(paths, walkRequestsMax, signal, async (path) => {
     await client.delete(path).then(() => done(1), ifMissing);
   });

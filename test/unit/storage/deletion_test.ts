@@ -82,3 +82,14 @@ test("a deletion ends with its root, also if another session creates the subtree
   ] as const;
   expect(deletionOf("/a", twice)).toEqual([5, 6]);
 });
+
+test("a deletion that stopped halfway is found only if it was announced, and then lasts through a pause", () => {
+  const check: TxnBody = { type: OpCode.check, path: "/a", version: 1 };
+  const removeAfter = (...checks: TxnBody[]): TxnBody => ({
+    type: OpCode.multi,
+    txns: [...checks, remove("/a/x")],
+  });
+  const later = [[remove("/a/y"), { waitMs: 20_000 }], [remove("/a/z"), { session: 2n }]] as const;
+  expect(deletionOf("/a", [create("/a"), removeAfter(check, check), ...later])).toEqual([2, 3]);
+  expect(deletionOf("/a", [create("/a"), removeAfter(check), ...later])).toBeNull();
+});

@@ -4,7 +4,7 @@
  */
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { noSession, type SessionId } from "../../../../src/protocol/session_id.ts";
-import { createdVersion, type TxnBody } from "../../../../src/protocol/txn_types.ts";
+import type { TxnBody } from "../../../../src/protocol/txn_types.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { type HistorySearch, readChanges } from "./history.ts";
 
@@ -50,7 +50,7 @@ const pauseMaxMs = 10_000;
  * pause, and made no other change in the subtree meanwhile.
  *
  * A deletion that stops halfway looks like any client's deletes below the znode. So it is found only if it
- * was announced, as `deleteSubtree` does: with a multi that only checks the znode.
+ * was announced, as `deleteSubtree` does: with a multi that begins with two checks of the znode.
  *
  * @returns Null if the logs have no deletion of it. @throws {CorruptLogError | DiskError}
  */
@@ -115,7 +115,6 @@ export function findLastDeletion(
 }
 
 function isAnnouncement(txn: TxnBody, path: string): boolean {
-  if (txn.type !== OpCode.multi || txn.txns.length !== 1) return false;
-  const [part] = txn.txns;
-  return part.type === OpCode.check && part.path === path && part.version !== createdVersion;
+  if (txn.type !== OpCode.multi || txn.txns.length < 2) return false;
+  return txn.txns.slice(0, 2).every((part) => part.type === OpCode.check && part.path === path);
 }

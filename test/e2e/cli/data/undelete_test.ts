@@ -111,7 +111,7 @@ test("a deleteall that another one has finished is undone with it", async () => 
   for (const name of "abcdef") await zk.create(`/twice/${name}`, name, { parents: true });
   const before = await readAll("/twice");
   let txns = 0;
-  await deleteAll("/twice", (commit) => ++txns > 2 ? Promise.reject(new Error("stopped")) : commit());
+  await deleteAll("/twice", (commit) => ++txns > 1 ? Promise.reject(new Error("stopped")) : commit());
   await deleteAll("/twice", (commit) => commit());
   await undelete("/twice");
   expect(await readAll("/twice")).toEqual(before);
@@ -123,7 +123,7 @@ test("a container that the server deletes meanwhile comes back, also if it is th
   const before = await readAll("/box");
   let txns = 0;
   await deleteAll("/box", async (commit) => {
-    if (++txns === 3) await until("the server deletes them", async () => await zk.exists("/box") === null);
+    if (++txns === 2) await until("the server deletes them", async () => await zk.exists("/box") === null);
     await commit();
   });
   await undelete("/box");

@@ -18,21 +18,24 @@ async function followAdvice(shell: TerminalRun, dataDir: string): Promise<void> 
   expect(await runZoon([...words.slice(1), "--data-dir", dataDir])).toMatchObject({ code: 0 });
 }
 
-test.each(["", "/root"])("after Ctrl-C, in the chroot %j", async (chroot) => {
-  await using server = await startServer();
-  await using zk = await connect(server.address);
-  await plant(zk, `${chroot}/app`, 3_000);
-  const { promise: hasBegun, resolve } = Promise.withResolvers<unknown>();
-  await zk.getChildren(`${chroot}/app`, { watch: resolve });
-  // The second path keeps the command running, however fast the first is deleted.
-  await plant(zk, `${chroot}/more`, 30_000);
-  const words = ["shell", "-s", server.address + chroot, "deleteall", "-b", "1", "/app", "/more"];
-  const shell = new TerminalRun([zoonBinary, ...words], { columns: 400 });
-  await hasBegun;
-  shell.signal("SIGINT");
-  await followAdvice(shell, server.dataDir);
-  expect((await zk.exists(`${chroot}/app`))?.numChildren).toBe(3_000);
-});
+test.each([["", "1"], ["/root", "1"], ["", "0"]])(
+  "after Ctrl-C, in the chroot %j, with -b %s",
+  async (chroot, batch) => {
+    await using server = await startServer();
+    await using zk = await connect(server.address);
+    await plant(zk, `${chroot}/app`, 3_000);
+    const { promise: hasBegun, resolve } = Promise.withResolvers<unknown>();
+    await zk.getChildren(`${chroot}/app`, { watch: resolve });
+    // The second path keeps the command running, however fast the first is deleted.
+    await plant(zk, `${chroot}/more`, 30_000);
+    const words = ["shell", "-s", server.address + chroot, "deleteall", "-b", batch, "/app", "/more"];
+    const shell = new TerminalRun([zoonBinary, ...words], { columns: 400 });
+    await hasBegun;
+    shell.signal("SIGINT");
+    await followAdvice(shell, server.dataDir);
+    expect((await zk.exists(`${chroot}/app`))?.numChildren).toBe(3_000);
+  },
+);
 
 test("after a refusal, but only if something was deleted", async () => {
   await using server = await startServer();

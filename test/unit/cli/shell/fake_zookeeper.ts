@@ -164,6 +164,10 @@ class FakeTransaction {
     this.#tree = tree;
   }
 
+  check(): this {
+    return this;
+  }
+
   delete(path: string): this {
     this.#paths.push(path);
     return this;

@@ -160,7 +160,7 @@ describe("wait", () => {
   });
 });
 
-test.each([["-b 0", 0, 4], ["-b 3", 2, 0], ["", 0, 0]])(
+test.each([["-b 0", 1, 4], ["-b 3", 2, 0], ["", 0, 0]])(
   "deleteall %s takes %d multis and %d single deletes, and counts the znodes",
   async (flag, multis, deletes) => {
     const sent: number[] = [];

@@ -81,5 +81,5 @@ slowTest("a subtree that is listed in several portions is deleted once", async (
     52_001,
     {},
   ]);
-  expect(multis).toBeLessThanOrEqual(8);
+  expect(multis).toBeLessThanOrEqual(7);
 });
