@@ -12,6 +12,7 @@ import { correctedZones, listTimesInNamedZone } from "./zone_names.ts";
 export const clockSkewMs = 60_000;
 
 const weekMs = 7 * 86_400_000;
+const monthMs = 30 * 86_400_000;
 
 export interface Meanings {
   /** In ms since 1970. The first is the usual meaning. */
@@ -45,6 +46,8 @@ const offsetPattern = new RegExp(
   ].map(({ source }) => source).join(""),
 );
 const utcPattern = /(?<=\d) ?(?:Z|UTC?|GMT)$/;
+/** A term such as `1.5W` or `HALF A DAY`: its whole part, its fraction and its unit. */
+const fractionPattern = /(?:(\d+)(\.\d+) ?|HALF ?(?:AN? )?)([A-Z]+)/g;
 const endOfDayPattern = /(?<![\d:])24:00(?::00(?:\.0+)?)?(?![\d:.])/;
 
 /** @returns Null if the text is not a time. */
@@ -77,21 +80,29 @@ async function parseSpelling(spelling: string, nowMs: number): Promise<Meanings 
   if (/FEW|SEVERAL/.test(text)) return null;
   const spanMs = /^\d{4}-/.test(text) ? null : await parseSpan(text, nowMs);
   if (spanMs === null) return await parseClockTime(text, nowMs);
-  const exactMs = /\d\.\d|HALF/.test(text) ? await parseFraction(text, nowMs) : spanMs;
+  const exactMs = text.search(fractionPattern) === -1 ? spanMs : await parseFractions(text, nowMs);
   return exactMs === null
-    ? { problem: "has a fraction that cannot be read exactly: use whole numbers, such as 45d or 1d12h" }
+    ? { problem: "has a fraction that cannot be read exactly: use whole numbers, such as 45d" }
     : { timesMs: [nowMs - exactMs], isClockTime: false };
 }
 
 /**
- * chrono rounds a fraction, so that `1.5w` would be 10 days.
+ * chrono rounds a fraction, so that `1.5w` would be 10 days. It gets only the whole part of such a term.
  *
- * @returns The ms of a span with one unit of fixed length; null for any other span.
+ * @returns The elapsed ms of a span; null if it has a fraction of a month.
  */
-async function parseFraction(text: string, nowMs: number): Promise<number | null> {
-  const [, count = "0.5", unit] = /^-?(?:(\d+\.\d+) ?|HALF (?:AN? )?)([A-Z]+)(?: AGO)?$/.exec(text) ?? [];
-  const unitMs = unit === undefined ? null : await parseSpan(`1 ${unit}`, nowMs);
-  return unitMs === null || unitMs > weekMs ? null : Math.round(Number(count) * unitMs);
+async function parseFractions(text: string, nowMs: number): Promise<number | null> {
+  let [rest, fractionsMs] = [text, 0];
+  for (const [term, whole = "0", fraction = ".5", unit] of text.matchAll(fractionPattern)) {
+    const unitMs = await parseSpan(`1 ${unit}`, nowMs) ?? NaN;
+    // chrono is right for a whole number of months, such as 1.5y.
+    if (unitMs > weekMs && Number.isInteger(Number(fraction) * Math.round(unitMs / monthMs))) continue;
+    if (!(unitMs <= weekMs)) return null;
+    rest = rest.replace(term, `${whole} ${unit}`);
+    fractionsMs += Number(fraction) * unitMs;
+  }
+  const restMs = await parseSpan(rest, nowMs);
+  return restMs === null ? null : restMs + Math.round(fractionsMs);
 }
 
 /** @returns The elapsed ms of `7 DAYS` or `2H AGO`; null for other text. */
