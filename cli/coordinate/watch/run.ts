@@ -24,6 +24,9 @@ import { escapeData, showText, tryDecodeUtf8 } from "../../lib/kit/text/show.ts"
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 import type { WatchFlags } from "./command.ts";
 
+/** Maximum reads of `--data` in flight. The client refuses requests beyond its own limit. */
+export const readsAheadMax = 10_000;
+
 /** A change, as this command reports it. */
 interface Change {
   /** ZooKeeper's name of the event, or `Reconnected`, or `Initial`. */
@@ -31,7 +34,7 @@ interface Change {
   readonly path: string;
   /** The zxid of the change; -1 if unknown. */
   readonly zxid: number;
-  /** The read of the znode's data, if it has been sent. */
+  /** The read of the znode's data, if it began before this change had its turn. */
   readonly reading?: Promise<Uint8Array | null>;
 }
 
@@ -60,6 +63,9 @@ class Watch {
   #child: ChildCommand | null = null;
   /** Changes that have not been handled yet, oldest first. A change replaces an older one with its key. */
   readonly #pending = new Map<Change | string, Change>();
+  /** Each resolves when its last read has ended. The reads take the slots in turn. */
+  readonly #readSlots: Promise<void>[] = [];
+  #readsAhead = 0;
   /** With `--once`: the znode as it was at the start. Undefined if each reconnect counts as a change. */
   #stateAtStart: ZnodeState | undefined;
   #isRunning = false;
@@ -178,16 +184,21 @@ class Watch {
     // Each change is printed. A command runs once for all changes, or with `--data` once for each znode.
     const key = this.#command.length === 0 ? change : this.#flags.data === true ? change.path : "";
     this.#pending.delete(key);
-    this.#pending.set(key, key === change && this.#flags.data === true ? this.#startRead(change) : change);
+    const readsAhead = this.#isRunning && key === change && this.#flags.data === true;
+    this.#pending.set(key, readsAhead ? { ...change, reading: this.#readAhead(change.path) } : change);
     if (!this.#isRunning) this.#runPending().catch((error) => this.#end.reject(error));
   }
 
   /** For a change that is printed. With one read at a time, the output would fall behind a fast writer. */
-  #startRead(change: Change): Change {
-    const reading = this.#readData(change.path);
-    // The error is reported when this change has its turn.
-    reading.catch(() => {});
-    return { ...change, reading };
+  #readAhead(path: string): Promise<Uint8Array | null> {
+    const read = () => this.#readData(path);
+    const slot = this.#readsAhead++ % readsAheadMax;
+    // A lost connection fails all reads in flight, and their changes must still be printed.
+    const reading = Promise.resolve(this.#readSlots[slot]).then(read)
+      .catch((error) => isConnectionLost(error) ? read() : Promise.reject(error));
+    // An error is reported when this change has its turn.
+    this.#readSlots[slot] = reading.then(() => {}, () => {});
+    return reading;
   }
 
   async #runPending(): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import { afterEach, beforeEach, expect, jest, spyOn, test } from "bun:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { runWatch } from "../../../../cli/coordinate/watch/run.ts";
+import { readsAheadMax, runWatch } from "../../../../cli/coordinate/watch/run.ts";
 import * as sessions from "../../../../cli/lib/connect/client_session.ts";
 import * as commands from "../../../../cli/lib/user_command/child_command.ts";
 import { Client } from "../../../../src/client/client.ts";
@@ -99,6 +99,35 @@ test("without a command, each event sends its read at once, and the lines keep t
   held.resolve();
   await settle();
   expect(printed.out).toBe("NodeCreated /a/x x\nNodeCreated /a/y y\nNodeCreated /a/z z\n");
+});
+
+test("a burst of events keeps the reads in flight below the client's limit, and each event is printed", async () => {
+  const held = Promise.withResolvers<void>();
+  const { zk, printed } = await watch({ data: true }, []);
+  using getData = spyOn(Client.prototype, "getData").mockImplementation(() =>
+    held.promise.then(() => ({ data: null }) as never)
+  );
+  const count = readsAheadMax + 10;
+  await Promise.all(Array.from({ length: count }, () => zk.setData("/a", "")));
+  await settle();
+  expect(getData.mock.calls.length).toBe(1 + readsAheadMax);
+  held.resolve();
+  await settle();
+  expect(printed.out).toBe("NodeDataChanged /a\n".repeat(count));
+});
+
+test("the changes that wait for their turn are printed after a lost connection", async () => {
+  const held = Promise.withResolvers<"lose request">();
+  let reads = 0;
+  const { zk, printed } = await watch({ data: true, recursive: true }, [], {
+    onRequest: (code) => code === OpCode.getData && reads++ === 0 ? held.promise : "pass",
+  });
+  for (const name of ["x", "y", "z"]) await zk.create(`/a/${name}`, name);
+  await settle();
+  held.resolve("lose request");
+  await settle();
+  await settle();
+  expect(printed.out).toBe("NodeCreated /a/y y\nNodeCreated /a/z z\nReconnected /a 0\n");
 });
 
 test("the run after several changes gets the newest event", async () => {
