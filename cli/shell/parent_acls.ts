@@ -17,7 +17,9 @@ import {
   type ZooKeeper,
 } from "../../mod.ts";
 import { createZkError } from "../../src/client/errors.ts";
+import { failure } from "../lib/kit/errors.ts";
 import { computeAclKey, isOpenAcl } from "../lib/kit/text/acl_text.ts";
+import { groupDigits } from "../lib/kit/text/quantities.ts";
 import { showText } from "../lib/kit/text/show.ts";
 import {
   explainRejectedAcl,
@@ -33,6 +35,9 @@ const rememberMs = 1_000;
 
 /** Maximum attempts to create a znode while other clients keep deleting its parents. */
 const triesMax = 5;
+
+/** Maximum size of the paths of all ancestors of a znode, for `-p`. It grows with the square of the depth. */
+const ancestorBytesMax = 1024 ** 3;
 
 /** A znode that a line may create. */
 export interface Creation {
@@ -97,10 +102,15 @@ export class ParentAcls {
     return !needsParent(creation) || this.#findRoute(client, creation) !== null;
   }
 
-  /** Reads in one round trip what these creations need. Afterwards it knows the first. @throws {ZkError} */
+  /**
+   * Reads in one round trip what these creations need. Afterwards it knows the first.
+   *
+   * @throws {CliError} @throws {ZkError}
+   */
   async load(client: ZooKeeper, creations: readonly Creation[]): Promise<void> {
     const paths = new Set<string>();
     for (const { path, options } of creations.filter((each) => !this.knows(client, each))) {
+      if (options.parents) checkDepth(path);
       for (let parent = findParent(client, path);; parent = findParent(client, parent)) {
         paths.add(parent);
         if (!options.parents || !hasParentToCreate(parent) || this.#entries.get(parent)?.exists) break;
@@ -260,6 +270,13 @@ export function explainRejectedParentAcl(client: ZooKeeper, path: string): Error
 
 function adviseNamedAcl(path: string): string {
   return `name an ACL: create ${showText(path)} DATA ACL`;
+}
+
+/** @throws {CliError} If the requests for the ancestors would exhaust the memory. */
+function checkDepth(path: string): void {
+  const depth = path.split("/").length - 1;
+  if (depth * path.length / 2 <= ancestorBytesMax) return;
+  throw failure(`The path has ${groupDigits(depth)} levels, too many for -p. Nothing was created`);
 }
 
 function needsParent({ options }: Creation): boolean {

@@ -205,6 +205,14 @@ describe.each([...ways])("%s", (way) => {
     }
   });
 
+  test("-p refuses a path just below jute.maxbuffer if it has too many levels", async () => {
+    const path = "/a".repeat(500_000);
+    for (const line of [`create -p ${path}`, `set -p ${path} x`]) {
+      const { code, out, err } = await run(new MemoryServer(), way, `create /first; ${line}`);
+      expect([code, out, err]).toEqual([1, "Created /first\n", expect.stringContaining("500,000 levels")]);
+    }
+  });
+
   test("a script reads a parent once, and sends no sync", async () => {
     const opCodes: number[] = [];
     const lines = Array.from({ length: 20 }, (_, at) => `create /team/n${at}; create /team/n${at}/a`);
