@@ -95,11 +95,10 @@ function parse(text: string, source: string): Login {
  * @throws {CliError}
  */
 function checkEmptyParts({ scheme, auth, source }: Login, isZkCli: boolean): void {
-  if (scheme !== "digest" && scheme !== "sasl") return;
-  const lacksPassword = /^(?:[^:]*:)?$/.test(auth);
-  const problem = describeEmptyValue(`${source}: the ${lacksPassword ? "password" : "user name"}`);
-  if (lacksPassword && scheme === "digest" && !isZkCli) {
-    throw wrongUsage(`${problem}. To repair znodes of such a login, use addauth in zoon shell`);
+  const describe = (part: string) => describeEmptyValue(`${source}: the ${part}`);
+  if (scheme === "digest" && /^(?:[^:]*:)?$/.test(auth) && !isZkCli) {
+    throw wrongUsage(`${describe("password")}. To repair znodes of such a login, use addauth in zoon shell`);
   }
-  if (lacksPassword || auth.startsWith(":")) warnOnce(problem);
+  const [, user, password] = /^(?:digest|sasl):([^:]*):(.*)$/s.exec(`${scheme}:${auth}`) ?? [];
+  if (user === "" || password === "") warnOnce(describe(user === "" ? "user name" : "password"));
 }

@@ -15,12 +15,14 @@ export const digestCommand = defineCommand({
   needsSession: false,
   secret: true,
   keeps: "text",
-  run(call) {
+  run(call, shell) {
     const credentials = call.text(0);
     const colon = credentials.indexOf(":");
     if (colon <= 0) throw wrongUsage("digest takes user:password");
     // The user name alone would open each znode with this hash in its ACL.
-    if (colon === credentials.length - 1) throw wrongUsage(describeEmptyValue("The password"));
+    if (colon === credentials.length - 1 && !shell.isZkCli) {
+      throw wrongUsage(describeEmptyValue("The password"));
+    }
     // Imported lazily, because it would slow down the start of every command.
     const { createHash } = process.getBuiltinModule("node:crypto");
     const hash = createHash("sha1").update(credentials).digest("base64");

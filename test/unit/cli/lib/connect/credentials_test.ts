@@ -110,3 +110,9 @@ test.each(["digest:bob:secret:", "digest:bob::", "digest:token", "sasl:bob:", "i
     expect(() => readCredentials({ auth: [login] }, {})).not.toThrow();
   },
 );
+
+test("zkCli.sh gets no warning for a digest login with neither a user name nor a colon", () => {
+  using printed = collectPrinted();
+  readCredentials({ isZkCli: true, auth: ["digest:"] }, {});
+  expect(printed.err).toBe("");
+});
