@@ -2,7 +2,7 @@
  * Divides the memory of a server process. A container is killed at its limit, so every bound in bytes comes
  * from this table, and the shares add up even if all are full at once.
  *
- * docs/guide/limits.md shows the table, and `npm run bench:memory` measures the peaks.
+ * docs/internals/limits.md shows the table, and `npm run bench:memory` measures the peaks.
  */
 import { limits } from "./limits.ts";
 

@@ -14,9 +14,9 @@ test("from 256 MiB to 64 GiB the shares add up to the memory, and more memory gi
   }
 });
 
-test("the guide has the table", () => {
-  const guide = readFileSync(new URL("../../../docs/guide/limits.md", import.meta.url), "utf8");
-  const rows = [...guide.matchAll(/(?:\| +(?:\d+|of \d+ MiB) +){5}/g)]
+test("the docs have the table", () => {
+  const page = readFileSync(new URL("../../../docs/internals/limits.md", import.meta.url), "utf8");
+  const rows = [...page.matchAll(/(?:\| +(?:\d+|of \d+ MiB) +){5}/g)]
     .map(([cells]) => cells.match(/\d+/g)!.map(Number));
   const columns = rows[0].map((memory) => Object.values(computeMemoryShares(memory * mebibyte)));
   expect(rows.slice(1)).toEqual(
