@@ -17,6 +17,7 @@ These are the metrics at [\`/metrics\`](../guide/operations.md#http). Names and 
 that begin with \`zoon_\`. \`mntr\` has most of them, with the prefix \`zk_\`. From 3.10 on, Apache adds \`_total\` to
 the name of each counter at \`/metrics\`. Zoon does not, and its alerts and dashboard work with both.
 
+- [Lines of \`mntr\`](mntr.md) lists what only that word prints.
 - Times are in milliseconds, and sizes in bytes.
 - The label \`key\` is the _namespace_: the first part of a znode's path.
 - A summary also has \`NAME_count\` and \`NAME_sum\`. Its quantiles cover the last five minutes. Without a
