@@ -2,7 +2,18 @@
 
 /** The pages outside docs/guide. One that is not Markdown is a file to install, and is printed unchanged. */
 export const otherPages: ReadonlyMap<string, string> = new Map([
-  ...["environment", "exit-codes", "image", "json", "keys", "maximums", "metrics", "mntr"]
+  ...[
+    "environment",
+    "exit-codes",
+    "image",
+    "json",
+    "keys",
+    "maximums",
+    "metrics",
+    "mntr",
+    "tls",
+    "zk-scripts",
+  ]
     .map((name) => [name, `docs/reference/${name}.md`] as const),
   ["changelog", "CHANGELOG.md"],
   ["zoon.service", "packaging/systemd/zoon.service"],
