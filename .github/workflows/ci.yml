@@ -32,13 +32,13 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - uses: stCarolas/setup-maven@v5
+      - uses: stCarolas/setup-maven@v5.1
         with:
           maven-version: 3.10.3
       - uses: actions/setup-go@v6
         with:
           go-version-file: test/interop/go/go.mod
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-root-path: /opt/mamba
           environment-name: compilers
