@@ -7,8 +7,8 @@ import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/processes/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.11.0. */
-const release = "364afafa";
+/** Zoon 0.12.0. */
+const release = "04ff620d";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
@@ -65,7 +65,7 @@ test.each(["today's build", release])(
         using load = await StockLoad.start(ensemble.connectString);
         for (const follower of followers) {
           await load.progress(100);
-          // The leader's proposals still arrive, and a follower of today's build may commit them by itself.
+          // The leader's proposals still arrive, and a follower may commit them by itself.
           ensemble.network.setBlocked(new Set(followers.map(({ id }) => link(id, leader.id))));
           await Bun.sleep(200);
           await follower.kill();

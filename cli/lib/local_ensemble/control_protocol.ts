@@ -13,8 +13,8 @@ const localServerView = z.object({
   state: z.enum(localServerStates),
   /** Why the server is down; null while it runs. */
   reason: z.string().nullable(),
-  /** The kind of that reason. Launchers of 0.11.0 do not send it. */
-  cause: z.enum(["killed", "stopped", "stoppedByOther", "failed"]).nullable().default(null),
+  /** The kind of that reason. */
+  cause: z.enum(["killed", "stopped", "stoppedByOther", "failed"]).nullable(),
   pid: z.number().nullable(),
   /** Address for clients, `host:port`. */
   client: z.string(),

@@ -7,8 +7,6 @@ import type { ServerEvidence } from "../../lib/status/server_evidence.ts";
 import { roundToTwoDecimals } from "../../lib/status/server_rates.ts";
 import type { Measurement } from "./load.ts";
 
-const lastReleaseWithoutTraf = "0.11.0";
-
 const replySchema = z.array(z.object({
   id: z.number(),
   countedMs: z.number(),
@@ -31,7 +29,7 @@ type ProcessTraffic = z.output<typeof replySchema>[number];
 type Measure = "requests" | "bytes" | "errors";
 
 /** The counts of each process of a server, or why there are none. */
-export type ServerTraffic = readonly ProcessTraffic[] | "refused" | "unanswered" | "tooOld";
+export type ServerTraffic = readonly ProcessTraffic[] | "refused" | "unanswered";
 
 /** Asks only a server that serves and knows the word. Others log it as too large a request. Never rejects. */
 export async function askForTraffic(
@@ -39,9 +37,7 @@ export async function askForTraffic(
   { report }: ServerEvidence,
   timeoutMs: number,
 ): Promise<ServerTraffic> {
-  const release = report?.version.split("-zoon-").at(1);
-  if (release === undefined) return [];
-  if (!Bun.semver.satisfies(release, `>${lastReleaseWithoutTraf}`)) return "tooOld";
+  if (!report?.version.includes("-zoon-")) return [];
   const answer = await sendFourLetterWord(address, "traf", timeoutMs);
   const text = answer.kind === "text" ? answer.text : "";
   if (saysNotInWhitelist(text, "traf")) return "refused";
@@ -60,11 +56,10 @@ export function explainMissingTraffic(
     const names = servers.filter((_, at) => traffic[at] === kind).map(({ server }) => server);
     return names.length > 1 && names.length === servers.length ? "each server" : names.join(", ");
   };
-  const [refused, unanswered, tooOld] = (["refused", "unanswered", "tooOld"] as const).map(listServers);
+  const [refused, unanswered] = (["refused", "unanswered"] as const).map(listServers);
   return [
     refused && `To see paths, add traf to 4lw.commands.whitelist of ${refused}.`,
     unanswered && `Paths are missing: ${unanswered} did not answer traf.`,
-    tooOld && `To see paths, upgrade ${tooOld} to a Zoon after ${lastReleaseWithoutTraf}.`,
   ].filter((line) => line !== "");
 }
 
