@@ -19,7 +19,7 @@ stdenv.mkDerivation {
   sourceRoot = ".";
   nativeBuildInputs = lib.optionals stdenv.hostPlatform.isLinux [ autoPatchelfHook ];
   buildInputs = lib.optionals stdenv.hostPlatform.isLinux [ stdenv.cc.cc.lib ];
-  # The program lies behind the runtime in the same file, and strip would remove it.
+  # GNU strip fails on this executable.
   dontStrip = true;
   installPhase = ''
     install -Dm755 zoon $out/bin/zoon
