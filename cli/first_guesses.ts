@@ -1,8 +1,8 @@
 /** Suggestions for unknown `zoon` commands that new users are likely to try. */
 import { quoteForShell } from "./lib/kit/text/shell_word.ts";
 import { serverActions } from "./lib/local_ensemble/server_actions.ts";
-import { commandTable } from "./shell/command_table.ts";
-import { findCommand } from "./shell/find_command.ts";
+import { commandTable } from "./shell/commands/command_table.ts";
+import { findCommand } from "./shell/call/find_command.ts";
 
 const guesses: readonly (readonly [RegExp, string])[] = [
   [

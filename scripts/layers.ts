@@ -3,6 +3,7 @@
  * Checks rules that keep the state machines pure and the files readable one by one:
  * - Imports point to a lower layer or stay in their folder. So there is no cycle between folders.
  * - A command imports nothing from another command: what two of them need lies in a module below them.
+ * - The folders of cli/shell/ are layers, too.
  * - No layer below src/io/ imports modules of the runtime. scripts/lint_plugin.ts checks the globals.
  *
  * The lint finds import cycles within a folder. It allows those that `import type` forms.
@@ -61,6 +62,18 @@ const sharedModules: Readonly<Record<string, number>> = {
   "lib/subtrees": 5,
   "lib/checks": 6,
   "lib/current_data": 6,
+};
+
+/** Folders of cli/shell/ → their layer. The files directly in cli/shell/ are above all of them. */
+const shellFolders: Readonly<Record<string, number>> = {
+  words: 1,
+  output: 1,
+  call: 2,
+  session: 3,
+  commands: 4,
+  script: 4,
+  zkcli: 5,
+  prompt: 6,
 };
 
 /** Folders of cli/ that hold several commands or modules. */
@@ -148,10 +161,24 @@ function cliModuleOf(file: string): string {
 function checkCommandImport(file: string, target: string): string | undefined {
   const [from, to] = [file, target].map(cliModuleOf);
   const layerOf = (module: string) => sharedModules[module] ?? Infinity;
+  if (from === "shell" && to === "shell") return checkShellImport(file, target);
   if (posix.dirname(file) === "cli" || from === to || layerOf(to) < layerOf(from)) return undefined;
   // `zoon at` is the shell, run on the data of an earlier time.
   if (from === "data/at" && to === "shell") return undefined;
   return `cli/${from} imports cli/${to}: move what both need into a module of cli/lib/ below them`;
+}
+
+/** Checks an import inside cli/shell/. */
+function checkShellImport(file: string, target: string): string | undefined {
+  const [from, to] = [file, target].map((path) => posix.dirname(path).split("/").at(2));
+  const unknown = [from, to].find((folder) => folder !== undefined && !(folder in shellFolders));
+  if (unknown !== undefined) {
+    return `cli/shell/${unknown}/ has no layer; known: ${Object.keys(shellFolders).join(" ")}`;
+  }
+  const layerOf = (folder?: string) => folder === undefined ? Infinity : shellFolders[folder];
+  if (from === to || layerOf(to) < layerOf(from)) return undefined;
+  const place = (folder: string) => `cli/shell/${folder} (layer ${shellFolders[folder]})`;
+  return `${place(from!)} imports ${to === undefined ? target : place(to)}: imports point down`;
 }
 
 /** What `deno info --json` prints. */
@@ -208,8 +235,8 @@ if (import.meta.main) {
     console.log(`Usage: bun scripts/layers.ts
 
 Checks that imports in src/, cli/ and the package's entry points point to a lower layer or stay in their folder,
-that commands import nothing from each other, and that no layer below src/io/ imports modules of the runtime.
-Prints FILE:LINE: what is wrong.
+also between the folders of cli/shell/, that commands import nothing from each other, and that no layer below
+src/io/ imports modules of the runtime. Prints FILE:LINE: what is wrong.
 
 ${list.join("\n")}
 

@@ -2,11 +2,8 @@ import { Command, InvalidArgumentError } from "@commander-js/extra-typings";
 import { decodeApacheText } from "../../src/base/text_files.ts";
 import { readWholeFile } from "../../src/io/disk/read_input.ts";
 import { credentialFlagRows, credentialsVariable } from "../lib/connect/client_flags.ts";
-import { wrongUsage } from "../lib/kit/errors.ts";
-import type { Expected } from "../lib/kit/command_line/expected_word.ts";
 import { withTlsFlags } from "../lib/connect/tls_flags.ts";
-import { refuseReplacedBytes } from "../lib/kit/command_line/replaced_bytes.ts";
-import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./shell_options.ts";
+import type { Expected } from "../lib/kit/command_line/expected_word.ts";
 import {
   argument,
   type FlagRows,
@@ -15,6 +12,9 @@ import {
   text,
   withFlags,
 } from "../lib/kit/command_line/flag_rows.ts";
+import { refuseReplacedBytes } from "../lib/kit/command_line/replaced_bytes.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
+import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./apache_flags.ts";
 
 const more = `
 It has the commands and flags of ZooKeeper's zkCli.sh, and more. "zoon shell help create" explains one
@@ -150,8 +150,8 @@ export function defineShellCommand() {
 
 /** Finds what bash, zsh and fish may complete next in a command that follows `zoon shell`. */
 export async function findExpectedShellWord(before: readonly string[], isFlag: boolean): Promise<Expected> {
-  const { commandTable } = await import("./command_table.ts");
-  return (await import("./expected_word.ts")).findExpectedWord(commandTable, before, isFlag);
+  const { commandTable } = await import("./commands/command_table.ts");
+  return (await import("./call/expected_word.ts")).findExpectedWord(commandTable, before, isFlag);
 }
 
 function collectVariable(text: string, earlier?: ReadonlyMap<string, string>): ReadonlyMap<string, string> {

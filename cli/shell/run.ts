@@ -6,21 +6,21 @@ import { isStdinName, readWholeInput } from "../../src/io/disk/read_input.ts";
 import { describeFileError } from "../lib/kit/files/file_reason.ts";
 import { decodeLines } from "../lib/kit/text/lines.ts";
 import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";
-import { createBatchHost, runBatch } from "./batch.ts";
-import { commandTable } from "./command_table.ts";
-import { findCommand } from "./find_command.ts";
-import { streamHistoryBytesMax } from "./line_history.ts";
-import type { Line } from "./line_runner.ts";
-import { findMisplacedWords, notWaitsTimeout } from "./misplaced_words.ts";
+import { createBatchHost, runBatch } from "./session/batch.ts";
+import { commandTable } from "./commands/command_table.ts";
+import { findCommand } from "./call/find_command.ts";
+import { streamHistoryBytesMax } from "./session/line_history.ts";
+import type { Line } from "./session/line_runner.ts";
+import { findMisplacedWords, notWaitsTimeout } from "./call/misplaced_words.ts";
 import type { Finding } from "./script/check_script.ts";
 import { Interpreter } from "./script/interpreter.ts";
 import { runAll, runUntilFailure } from "./script/run_script.ts";
 import { streamScript } from "./script/stream_script.ts";
 import type { Statement } from "./script/statement.ts";
 import { findNamesWithFields } from "./script/variables.ts";
-import type { ShellOptions } from "./shell_options.ts";
-import { ShellSession } from "./shell_session.ts";
-import { type ShellHost, ShellState } from "./shell_state.ts";
+import type { ShellOptions } from "./session/shell_options.ts";
+import { ShellSession } from "./session/shell_session.ts";
+import { type ShellHost, ShellState } from "./session/shell_state.ts";
 
 /**
  * Runs one command, a script, or a prompt.

@@ -11,10 +11,10 @@ import { buildProgram } from "../../cli/lib/kit/command_line/program.ts";
 import { extractText, parsePage, selectBlocks } from "../../cli/setup/guide/markdown.ts";
 import { isMarkdown } from "../../cli/setup/guide/page_paths.ts";
 import { readManual } from "../../cli/setup/guide/read_pages.ts";
-import { commandTable } from "../../cli/shell/command_table.ts";
-import { findCommand } from "../../cli/shell/find_command.ts";
-import { findFlag, listFlagNames } from "../../cli/shell/parse_call.ts";
-import type { ShellCommand } from "../../cli/shell/shell_command.ts";
+import { commandTable } from "../../cli/shell/commands/command_table.ts";
+import { findCommand } from "../../cli/shell/call/find_command.ts";
+import { findFlag, listFlagNames } from "../../cli/shell/call/command_syntax.ts";
+import type { ShellCommand } from "../../cli/shell/session/shell_command.ts";
 import { root } from "../../packaging/repository.ts";
 
 const { groups, hidden } = await loadCommands();

@@ -39,12 +39,30 @@ describe("imports", () => {
     expect(found({ [top]: ["../../lib/status/a.ts", "./load.ts"] })).toEqual([]);
     expect(refused("cli/main.ts", "./monitor/top/command.ts")).toEqual([]);
     expect(refused(top, "../status/run.ts")).toEqual(refusal("monitor/top", "monitor/status"));
-    expect(refused(top, "../../shell/batch.ts")).toEqual(refusal("monitor/top", "shell"));
-    expect(refused("cli/data/at/run.ts", "../../shell/batch.ts")).toEqual([]);
+    expect(refused(top, "../../shell/session/batch.ts")).toEqual(refusal("monitor/top", "shell"));
+    expect(refused("cli/data/at/run.ts", "../../shell/session/batch.ts")).toEqual([]);
     expect(refused("cli/shell/commands/ls.ts", "../../bench/run.ts")).toEqual(refusal("shell", "bench"));
     expect(refused("cli/lib/subtrees/a.ts", "../server_data/a.ts")).toEqual([]);
     expect(refused("cli/lib/subtrees/a.ts", "../../bench/run.ts")).toEqual(refusal("lib/subtrees", "bench"));
     expect(refused("cli/lib/kit/a.ts", "../status/a.ts")).toEqual(refusal("lib/kit", "lib/status"));
+  });
+
+  test("between the folders of the shell point down, and a folder without a layer is named", () => {
+    const parser = "cli/shell/call/parse_call.ts";
+    expect(found({ [parser]: ["../words/words.ts", "./usage_text.ts", "../../lib/kit/errors.ts"] })).toEqual(
+      [],
+    );
+    expect(found({ "cli/shell/run.ts": ["./prompt/interactive.ts", "./apache_flags.ts"] })).toEqual([]);
+    expect(refused(parser, "../script/statement.ts")).toEqual([
+      "cli/shell/call (layer 2) imports cli/shell/script (layer 4): imports point down",
+    ]);
+    expect(refused("cli/shell/commands/ls.ts", "../script/variables.ts")).toEqual([
+      "cli/shell/commands (layer 4) imports cli/shell/script (layer 4): imports point down",
+    ]);
+    expect(refused("cli/shell/prompt/interactive.ts", "../run.ts")).toEqual([
+      "cli/shell/prompt (layer 6) imports cli/shell/run.ts: imports point down",
+    ]);
+    expect(refused("cli/shell/run.ts", "./misc/a.ts")[0]).toStartWith("cli/shell/misc/ has no layer");
   });
 
   test("of src/ lead neither to tests nor to scripts, and a file outside any layer is named", () => {

@@ -1,6 +1,6 @@
 import { listMutations, type Mutation } from "./mutation.ts";
 
-const transactions = "test/unit/cli/shell/transactions_test.ts";
+const transactions = "test/unit/cli/shell/script/transactions_test.ts";
 const verdicts = "test/unit/cli/bench/verdicts_test.ts";
 
 /** The shell, the bench, the client's watches, `zoon watch` and `zoon doctor`. */
@@ -20,7 +20,7 @@ export const commands: readonly Mutation[] = [
       "each !== undefined",
     ],
   }),
-  ...listMutations("cli/shell/create_znode.ts", "test/unit/cli/shell/plain_create_test.ts", {
+  ...listMutations("cli/shell/session/create_znode.ts", "test/unit/cli/shell/session/plain_create_test.ts", {
     "the shell sends create2 although nobody reads the Stat": ["if (withStat) return", "return"],
   }),
   ...listMutations("src/recipes/sessions.ts", "test/unit/recipes/no_server_test.ts", {
@@ -50,12 +50,16 @@ export const commands: readonly Mutation[] = [
       "multi.delete(call.text(0), call.flags.version)",
     ],
   }),
-  ...listMutations("cli/shell/commands/wait.ts", "test/unit/cli/shell/flag_table_test.ts#wait --children", {
-    "wait --children waits on if there are more": [
-      "stat.numChildren < children",
-      "stat.numChildren !== children",
-    ],
-  }),
+  ...listMutations(
+    "cli/shell/commands/wait.ts",
+    "test/unit/cli/shell/commands/flag_table_test.ts#wait --children",
+    {
+      "wait --children waits on if there are more": [
+        "stat.numChildren < children",
+        "stat.numChildren !== children",
+      ],
+    },
+  ),
   ...listMutations("cli/shell/script/interpreter.ts", "test/unit/cli/shell/transcripts_test.ts", {
     "--strict -k runs a line that it has refused": [
       "if (statement.warnings.length > 0 && this.#isStrict) return null;",

@@ -3,7 +3,7 @@ import { loadCheckedMoment } from "../../lib/current_data/log_end.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
-import { createBatchHost, runBatch } from "../../shell/batch.ts";
+import { createBatchHost, runBatch } from "../../shell/session/batch.ts";
 import { getAclCommand } from "../../shell/commands/acl.ts";
 import { getAllChildrenNumberCommand } from "../../shell/commands/get_all_children_number.ts";
 import { duCommand } from "../../shell/commands/du.ts";
@@ -14,9 +14,9 @@ import { lsCommand } from "../../shell/commands/ls.ts";
 import { statCommand } from "../../shell/commands/stat.ts";
 import { exportCommand } from "../../shell/commands/export.ts";
 import { treeCommand } from "../../shell/commands/tree.ts";
-import { findCommand as commandNamed } from "../../shell/find_command.ts";
+import { findCommand as commandNamed } from "../../shell/call/find_command.ts";
 import { Interpreter } from "../../shell/script/interpreter.ts";
-import { ShellState } from "../../shell/shell_state.ts";
+import { ShellState } from "../../shell/session/shell_state.ts";
 import { makePastClient } from "./past_client.ts";
 
 /** The shell's commands that only read znodes. */

@@ -1,12 +1,12 @@
 import { ConnectionLossError, ZkError } from "../../../mod.ts";
 import { aclToJson, formatAcl, parseAcl } from "../../lib/kit/text/acl_text.ts";
-import { type Answer, defineCommand } from "../shell_command.ts";
+import { type Answer, defineCommand } from "../session/shell_command.ts";
 import { failure } from "../../lib/kit/errors.ts";
-import { defineVersionFlag } from "../operands.ts";
-import { formatStat, statToJson } from "../stat_text.ts";
+import { defineVersionFlag } from "../call/operands.ts";
+import { formatStat, statToJson } from "../output/stat_text.ts";
 import { formatKeeperException } from "../../lib/kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
-import { aclOperand, describeAclFaults, findAclWarnings, invalidAclError } from "./acl_operand.ts";
+import { aclOperand, describeAclFaults, findAclWarnings, invalidAclError } from "../call/acl_operand.ts";
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's GetAclCommand */

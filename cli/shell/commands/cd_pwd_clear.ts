@@ -1,7 +1,8 @@
-import { wrongUsage } from "../../lib/kit/errors.ts";
 import { noNodeError } from "../../lib/kit/error_text.ts";
-import { resolvePath } from "../resolve_path.ts";
-import { type Call, defineCommand, type Shell } from "../shell_command.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
+import type { Call } from "../call/command_syntax.ts";
+import { resolvePath } from "../call/resolve_path.ts";
+import { defineCommand, type Shell } from "../session/shell_command.ts";
 
 /** Not in Apache's shell. */
 export const cdCommand = defineCommand({

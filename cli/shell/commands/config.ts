@@ -12,12 +12,13 @@ import { decodeApacheText } from "../../../src/base/text_files.ts";
 import { findPlaintextMembers, formatPlaintextPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { getClientTls } from "../../lib/connect/client_tls.ts";
-import { explainBadReconfig, extractMemberLines, formatClientConfig } from "../config_text.ts";
-import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
-import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { formatZkError } from "../../lib/kit/error_text.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { showText } from "../../lib/kit/text/show.ts";
-import { formatStat, statToJson } from "../stat_text.ts";
+import type { FlagTable, FlagValues } from "../call/command_syntax.ts";
+import { explainBadReconfig, extractMemberLines, formatClientConfig } from "../output/config_text.ts";
+import { formatStat, statToJson } from "../output/stat_text.ts";
+import { defineCommand, type Shell } from "../session/shell_command.ts";
 
 /** @see Apache's GetConfigCommand */
 export const configCommand = defineCommand({

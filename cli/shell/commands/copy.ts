@@ -1,6 +1,6 @@
 import type { ZooKeeper } from "../../../mod.ts";
 import { ifMissing } from "../../../src/client/errors.ts";
-import { type Answer, type Call, defineCommand, type Shell } from "../shell_command.ts";
+import { groupDigits } from "../../lib/kit/text/quantities.ts";
 import { stepsToJson } from "../../lib/subtrees/plans/plan_text.ts";
 import { describeLowQueues } from "../../lib/subtrees/sequence_counters.ts";
 import { readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts";
@@ -10,8 +10,9 @@ import {
   planTransfer,
   type TransferRequest,
 } from "../../lib/subtrees/transfer.ts";
+import type { Call } from "../call/command_syntax.ts";
+import { type Answer, defineCommand, type Shell } from "../session/shell_command.ts";
 import { makeApplyOptions, reportChanges } from "./plan_report.ts";
-import { groupDigits } from "../../lib/kit/text/quantities.ts";
 
 /** Not in Apache's shell. */
 export const copyCommand = defineCommand({

@@ -11,20 +11,21 @@ import {
 } from "../../../mod.ts";
 import { withoutStat } from "../../../src/client/internals.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
-import { parseAcl } from "../../lib/kit/text/acl_text.ts";
-import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { formatZkError } from "../../lib/kit/error_text.ts";
 import { parseDuration } from "../../lib/kit/command_line/flags.ts";
+import { formatZkError } from "../../lib/kit/error_text.ts";
+import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { fetchAcl, isProtected, showAcl, sumPublicPerms } from "../../lib/subtrees/acls.ts";
-import { createZnode } from "../create_znode.ts";
-import { dataFlags } from "../operands.ts";
-import type { Inheritor } from "../parent_acls.ts";
-import { quoteWord } from "../quoting.ts";
-import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
-import { statToJson } from "../stat_text.ts";
-import type { Word } from "../words.ts";
-import { aclOperand, describeAclFaults, findAclWarnings, invalidAclError } from "./acl_operand.ts";
+import { aclOperand, describeAclFaults, findAclWarnings, invalidAclError } from "../call/acl_operand.ts";
+import type { Call, FlagTable } from "../call/command_syntax.ts";
+import { dataFlags } from "../call/operands.ts";
+import { statToJson } from "../output/stat_text.ts";
+import { createZnode } from "../session/create_znode.ts";
+import type { Inheritor } from "../session/parent_acls.ts";
+import { type Answer, defineCommand, type Shell } from "../session/shell_command.ts";
+import { quoteWord } from "../words/quoting.ts";
+import type { Word } from "../words/words.ts";
 
 const flags = {
   sequential: { short: "s", about: "Append a sequence number" },

@@ -1,6 +1,7 @@
 import { NoAuthError, NoNodeError } from "../../../mod.ts";
-import { defineVersionFlag, ifExistsFlag, makeIntegerParser } from "../operands.ts";
-import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
+import type { Call, FlagTable } from "../call/command_syntax.ts";
+import { defineVersionFlag, ifExistsFlag, makeIntegerParser } from "../call/operands.ts";
+import { type Answer, defineCommand } from "../session/shell_command.ts";
 
 const flags = { version: defineVersionFlag("its data"), ...ifExistsFlag } as const satisfies FlagTable;
 

@@ -1,6 +1,6 @@
 import { describeEmptyValue } from "../../lib/kit/command_line/value_warnings.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import { defineCommand } from "../shell_command.ts";
+import { defineCommand } from "../session/shell_command.ts";
 
 /** Not in Apache's shell, which has a Java class for it (DigestAuthenticationProvider.main). */
 export const digestCommand = defineCommand({

@@ -2,8 +2,9 @@ import { formatBytes, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { formatTableLines } from "../../lib/kit/text/table.ts";
 import { collectForbidden, walk } from "../../lib/subtrees/walk.ts";
-import { makeIntegerParser } from "../operands.ts";
-import { defineCommand, type Screen } from "../shell_command.ts";
+import { makeIntegerParser } from "../call/operands.ts";
+import type { Screen } from "../output/screen.ts";
+import { defineCommand } from "../session/shell_command.ts";
 import { describeForbiddenPaths } from "./ls.ts";
 
 /** Number of subtrees shown on a terminal without `-n`. */

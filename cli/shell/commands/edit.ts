@@ -7,8 +7,8 @@ import { nodeName } from "../../../src/protocol/path.ts";
 import { failure } from "../../lib/kit/errors.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { type Answer, defineCommand } from "../shell_command.ts";
-import { statToJson } from "../stat_text.ts";
+import { type Answer, defineCommand } from "../session/shell_command.ts";
+import { statToJson } from "../output/stat_text.ts";
 
 /** Not in Apache's shell. */
 export const editCommand = defineCommand({

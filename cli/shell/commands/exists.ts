@@ -1,5 +1,5 @@
-import { type Answer, defineCommand } from "../shell_command.ts";
-import { statToJson } from "../stat_text.ts";
+import { type Answer, defineCommand } from "../session/shell_command.ts";
+import { statToJson } from "../output/stat_text.ts";
 
 /** Not in Apache's shell. */
 export const existsCommand = defineCommand({

@@ -21,7 +21,8 @@ import {
   describeSkippedEphemerals,
   describeSkippedQuotas,
 } from "../../lib/subtrees/transfer.ts";
-import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
+import type { Call, FlagTable } from "../call/command_syntax.ts";
+import { type Answer, defineCommand, type Shell } from "../session/shell_command.ts";
 import { compressedFormats } from "./compressed_files.ts";
 import { readWithProgress } from "./copy.ts";
 import { loadPlanId, printDryRunNotice, reportChanges, reviewFlags } from "./plan_report.ts";

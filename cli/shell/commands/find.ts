@@ -1,11 +1,12 @@
 import { NoNodeError, type ZooKeeper } from "../../../mod.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import { encodeDataForJson } from "../operands.ts";
-import { defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
 import { escapeData, showText, tryDecodeUtf8 } from "../../lib/kit/text/show.ts";
 import { listOldZnodes } from "../../lib/subtrees/old_znodes.ts";
 import { forEachPipelined, listSubtree } from "../../lib/subtrees/subtree.ts";
 import { collectForbidden, walkRequestsMax } from "../../lib/subtrees/walk.ts";
+import type { FlagTable, FlagValues } from "../call/command_syntax.ts";
+import { encodeDataForJson } from "../call/operands.ts";
+import { defineCommand } from "../session/shell_command.ts";
 
 const flags = {
   name: {

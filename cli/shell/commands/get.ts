@@ -1,8 +1,8 @@
 import { isTerminal } from "../../../src/io/process/is_terminal.ts";
-import { type Answer, defineCommand } from "../shell_command.ts";
-import { encodeDataForJson } from "../operands.ts";
+import { type Answer, defineCommand } from "../session/shell_command.ts";
+import { encodeDataForJson } from "../call/operands.ts";
 import { hexDump, showData, showDataOffTerminal } from "../../lib/kit/text/show.ts";
-import { formatStat, statToJson } from "../stat_text.ts";
+import { formatStat, statToJson } from "../output/stat_text.ts";
 import { defineOldWatchOperand, makeWatchListener, setsWatch } from "./old_watch.ts";
 
 /** @see Apache's GetCommand */

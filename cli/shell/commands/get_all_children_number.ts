@@ -1,4 +1,4 @@
-import { defineCommand } from "../shell_command.ts";
+import { defineCommand } from "../session/shell_command.ts";
 
 /** @see Apache's GetAllChildrenNumberCommand */
 export const getAllChildrenNumberCommand = defineCommand({

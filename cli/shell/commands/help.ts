@@ -1,9 +1,9 @@
-import { type Answer, defineCommand, families, type ShellCommand } from "../shell_command.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { getHelpWidth, wrapIndented } from "../../lib/kit/text/wrap_text.ts";
-import { describeUnknownCommand, findCommand } from "../find_command.ts";
-import { formatCommandHelp } from "../help_text.ts";
-import { formatUsage } from "../parse_call.ts";
+import { describeUnknownCommand, findCommand } from "../call/find_command.ts";
+import { formatCommandHelp } from "../call/help_text.ts";
+import { formatUsage } from "../call/usage_text.ts";
+import { type Answer, defineCommand, families, type ShellCommand } from "../session/shell_command.ts";
 
 /** Not in Apache's shell, which shows its table only after an unknown command. */
 export const helpCommand = defineCommand({

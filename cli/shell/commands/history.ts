@@ -1,5 +1,5 @@
-import { defineCommand } from "../shell_command.ts";
-import { redactLine } from "../redact_line.ts";
+import { defineCommand } from "../session/shell_command.ts";
+import { redactLine } from "../call/redact_line.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 
 /** Number of lines that `history` prints, including the `history` command itself. */

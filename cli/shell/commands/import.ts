@@ -2,11 +2,11 @@ import { BadArgumentsError, InvalidAclError, MultiError, NodeExistsError, ZkErro
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { inputBytesMax } from "../../../src/io/disk/read_input.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
+import { explainRefusal } from "../../lib/connect/explain_refusal.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { explainRefusal } from "../../lib/connect/explain_refusal.ts";
-import { isReservedPath } from "../../lib/kit/reserved_paths.ts";
 import type { Interruption } from "../../lib/kit/process/interruption.ts";
+import { isReservedPath } from "../../lib/kit/reserved_paths.ts";
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
 import { showText } from "../../lib/kit/text/show.ts";
@@ -24,8 +24,9 @@ import {
 } from "../../lib/subtrees/plans/plan_text.ts";
 import { describeLowQueues } from "../../lib/subtrees/sequence_counters.ts";
 import type { ZnodeContent } from "../../lib/subtrees/subtree.ts";
-import { ifDifferentFlag, isStreamName } from "../operands.ts";
-import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
+import type { Call, FlagTable } from "../call/command_syntax.ts";
+import { ifDifferentFlag, isStreamName } from "../call/operands.ts";
+import { type Answer, defineCommand, type Shell } from "../session/shell_command.ts";
 import { compressedFormats } from "./compressed_files.ts";
 import { isDirectoryOperand } from "./export.ts";
 import {

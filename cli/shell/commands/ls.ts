@@ -11,8 +11,8 @@ import {
   walk,
   type WalkOptions,
 } from "../../lib/subtrees/walk.ts";
-import { defineCommand, type Shell } from "../shell_command.ts";
-import { formatStat, statToJson } from "../stat_text.ts";
+import { defineCommand, type Shell } from "../session/shell_command.ts";
+import { formatStat, statToJson } from "../output/stat_text.ts";
 import { formatColumns, joinInChunks } from "./list_text.ts";
 import { formatLongList } from "./ls_long.ts";
 import { defineOldWatchOperand, makeWatchListener } from "./old_watch.ts";

@@ -4,8 +4,8 @@ import { childPath } from "../../../src/protocol/path.ts";
 import { formatDuration } from "../../lib/kit/text/quantities.ts";
 import type { ChildList } from "../../lib/subtrees/child_list.ts";
 import { kindOf } from "../../lib/subtrees/znode_kind.ts";
-import type { Shell } from "../shell_command.ts";
-import { statToJson } from "../stat_text.ts";
+import type { Shell } from "../session/shell_command.ts";
+import { statToJson } from "../output/stat_text.ts";
 import { formatName } from "./list_text.ts";
 
 /** Number of children that are read concurrently. */

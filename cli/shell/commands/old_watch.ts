@@ -1,7 +1,8 @@
 import type { WatchListener } from "../../../mod.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import type { Call, OperandSpec, Shell } from "../shell_command.ts";
-import type { Word } from "../words.ts";
+import type { Call, OperandSpec } from "../call/command_syntax.ts";
+import type { Shell } from "../session/shell_command.ts";
+import type { Word } from "../words/words.ts";
 
 const newForms = { ls: "ls [-w] path", get: "get [-s] [-w] path", stat: "stat [-w] path" };
 

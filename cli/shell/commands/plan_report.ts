@@ -4,7 +4,8 @@ import { groupDigits } from "../../lib/kit/text/quantities.ts";
 import type { ApplyOptions } from "../../lib/subtrees/plans/apply_plan.ts";
 import { isWrite } from "../../lib/subtrees/plans/plan.ts";
 import { ApplyReport, describeDryRun } from "../../lib/subtrees/plans/plan_text.ts";
-import type { FlagTable, Shell } from "../shell_command.ts";
+import type { FlagTable } from "../call/command_syntax.ts";
+import type { Shell } from "../session/shell_command.ts";
 
 /** Imported lazily, because it would slow down the start of every command. */
 export const loadPlanId = () => import("../../lib/subtrees/plans/plan_id.ts");

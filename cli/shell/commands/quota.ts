@@ -1,5 +1,5 @@
 import { NoNodeError, type ZooKeeper } from "../../../mod.ts";
-import { type Answer, defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
+import { StatsTrack } from "../../../src/tree/stats_track.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { checkPath } from "../../lib/kit/path_check.ts";
 import { noRootQuota, quotaLimitsPath, quotaRoot } from "../../lib/kit/reserved_paths.ts";
@@ -11,7 +11,8 @@ import {
   readRecord,
   removeQuotaZnodes,
 } from "../../lib/subtrees/quota_znodes.ts";
-import { StatsTrack } from "../../../src/tree/stats_track.ts";
+import type { FlagTable, FlagValues } from "../call/command_syntax.ts";
+import { type Answer, defineCommand } from "../session/shell_command.ts";
 
 type QuotaKey = (typeof keys)[keyof typeof keys];
 

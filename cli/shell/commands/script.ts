@@ -1,9 +1,10 @@
 /** Commands for scripts. Apache's shell has none of them. */
 import { MultiError, NoNodeError } from "../../../mod.ts";
 import { showData } from "../../lib/kit/text/show.ts";
-import { dataFlags, encodeDataForJson, makeIntegerParser, parseWaitMs } from "../operands.ts";
-import { repeatRead } from "../repeat_reads.ts";
-import { type Answer, type Call, defineCommand } from "../shell_command.ts";
+import type { Call } from "../call/command_syntax.ts";
+import { dataFlags, encodeDataForJson, makeIntegerParser, parseWaitMs } from "../call/operands.ts";
+import { repeatRead } from "../session/repeat_reads.ts";
+import { type Answer, defineCommand } from "../session/shell_command.ts";
 import { compareData } from "./compare_data.ts";
 
 export const beginCommand = defineCommand({

@@ -1,7 +1,8 @@
-import { hex } from "../../lib/kit/text/hex.ts";
-import { failure } from "../../lib/kit/errors.ts";
 import { readConnectionString } from "../../lib/connect/server_addresses.ts";
-import { type Call, defineCommand, type Shell } from "../shell_command.ts";
+import { failure } from "../../lib/kit/errors.ts";
+import { hex } from "../../lib/kit/text/hex.ts";
+import type { Call } from "../call/command_syntax.ts";
+import { defineCommand, type Shell } from "../session/shell_command.ts";
 
 /** @see Apache's AddAuthCommand */
 export const addAuthCommand = defineCommand({

@@ -1,12 +1,13 @@
 import { NodeExistsError, NoNodeError, type Stat } from "../../../mod.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { showText } from "../../lib/kit/text/show.ts";
+import type { Call, FlagTable } from "../call/command_syntax.ts";
+import { dataFlags, defineVersionFlag, ifDifferentFlag } from "../call/operands.ts";
+import { formatStat, statToJson } from "../output/stat_text.ts";
+import { createZnode } from "../session/create_znode.ts";
+import type { Inheritor } from "../session/parent_acls.ts";
+import { type Answer, defineCommand, type Shell } from "../session/shell_command.ts";
 import { hasData } from "./has_data.ts";
-import { createZnode } from "../create_znode.ts";
-import { dataFlags, defineVersionFlag, ifDifferentFlag } from "../operands.ts";
-import type { Inheritor } from "../parent_acls.ts";
-import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
-import { formatStat, statToJson } from "../stat_text.ts";
 
 const flags = {
   stat: { short: "s", about: "Print the new Stat" },

@@ -1,6 +1,6 @@
-import { defineCommand } from "../shell_command.ts";
+import { defineCommand } from "../session/shell_command.ts";
 import { noNodeError } from "../../lib/kit/error_text.ts";
-import { formatStat, statToJson } from "../stat_text.ts";
+import { formatStat, statToJson } from "../output/stat_text.ts";
 import { defineOldWatchOperand, makeWatchListener, setsWatch } from "./old_watch.ts";
 
 /** @see Apache's StatCommand */

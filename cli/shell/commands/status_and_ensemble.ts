@@ -1,7 +1,7 @@
 /** `status` and `ensemble`, which are also commands of `zoon`. Their code is loaded when they run. */
 import { fsyncDelayMs } from "../../../src/local_ensemble/fsync_delay.ts";
-import { wrongUsage } from "../../lib/kit/errors.ts";
 import { parseDuration } from "../../lib/kit/command_line/flags.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
 import {
   delayHelp,
   runningDataDirHelp,
@@ -9,8 +9,9 @@ import {
   serverActions,
   undoneStates,
 } from "../../lib/local_ensemble/server_actions.ts";
-import { defineCommand, type FlagTable } from "../shell_command.ts";
-import type { Word } from "../words.ts";
+import type { FlagTable } from "../call/command_syntax.ts";
+import { defineCommand } from "../session/shell_command.ts";
+import type { Word } from "../words/words.ts";
 
 export const statusCommand = defineCommand({
   name: "status",

@@ -1,5 +1,6 @@
 /** Implements the shell's `status` and `ensemble` commands. */
 import { chooseEnsemble } from "../../lib/connect/which_server/target.ts";
+import type { ServersAnswer } from "../../lib/kit/servers_answer.ts";
 import type { Json } from "../../lib/kit/text/json.ts";
 import { plain } from "../../lib/kit/text/style.ts";
 import {
@@ -8,11 +9,11 @@ import {
   showEnsemble,
   stopLocalEnsemble,
 } from "../../lib/local_ensemble/ensemble_orders.ts";
-import type { ServerAction } from "../../lib/local_ensemble/server_actions.ts";
 import { hasSettled } from "../../lib/local_ensemble/has_settled.ts";
-import type { ServersAnswer } from "../../lib/kit/servers_answer.ts";
+import type { ServerAction } from "../../lib/local_ensemble/server_actions.ts";
 import { askStatus } from "../../lib/status/status_answer.ts";
-import type { Answer, Call, Shell } from "../shell_command.ts";
+import type { Call } from "../call/command_syntax.ts";
+import type { Answer, Shell } from "../session/shell_command.ts";
 import type { ensembleFlags } from "./status_and_ensemble.ts";
 
 /** After a fault, the longest time that the next line waits for the election to end, in ms. */

@@ -1,6 +1,6 @@
 import { failure } from "../../lib/kit/errors.ts";
 import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
-import { defineCommand } from "../shell_command.ts";
+import { defineCommand } from "../session/shell_command.ts";
 
 /** Time limit of `sync` in ms (SyncCommand). */
 const syncTimeoutMs = 30_000;

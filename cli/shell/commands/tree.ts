@@ -1,6 +1,6 @@
 import { nodeName, parentPath } from "../../../src/protocol/path.ts";
-import { makeIntegerParser } from "../operands.ts";
-import { defineCommand } from "../shell_command.ts";
+import { makeIntegerParser } from "../call/operands.ts";
+import { defineCommand } from "../session/shell_command.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { describeForbiddenPaths } from "./ls.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";

@@ -1,5 +1,5 @@
 import { zoonVersion } from "../../../src/admin/version.ts";
-import { defineCommand } from "../shell_command.ts";
+import { defineCommand } from "../session/shell_command.ts";
 
 /** @see Apache's VersionCommand, which also prints only the client's version */
 export const versionCommand = defineCommand({

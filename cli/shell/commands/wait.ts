@@ -12,14 +12,15 @@ import {
   type ZooKeeper,
 } from "../../../mod.ts";
 import { forgetListener } from "../../../src/client/internals.ts";
-import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { awaitWithTimeout } from "../../lib/kit/await_with_timeout.ts";
-import { makeIntegerParser, parseWaitMs } from "../operands.ts";
-import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
-import type { Word } from "../words.ts";
-import { compareData } from "./compare_data.ts";
+import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { nounFor } from "../../lib/kit/text/quantities.ts";
 import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
+import type { FlagTable, FlagValues } from "../call/command_syntax.ts";
+import { makeIntegerParser, parseWaitMs } from "../call/operands.ts";
+import { defineCommand, type Shell } from "../session/shell_command.ts";
+import type { Word } from "../words/words.ts";
+import { compareData } from "./compare_data.ts";
 
 /** After the timeout, how long to wait for a last check of the condition, in ms. */
 const lastLookMs = 1_000;

@@ -1,7 +1,7 @@
 import type { AddWatchMode, WatcherType } from "../../../mod.ts";
-import { defineCommand } from "../shell_command.ts";
+import { defineCommand } from "../session/shell_command.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import type { Word } from "../words.ts";
+import type { Word } from "../words/words.ts";
 
 /** The `addWatch` modes, keyed by their names in Apache's shell. */
 const modes: Readonly<Record<string, AddWatchMode>> = {

@@ -1,8 +1,8 @@
-import { findExpectedWord } from "../expected_word.ts";
-import type { ShellCommand } from "../shell_command.ts";
-import { resolvePath } from "../resolve_path.ts";
-import { quoteWord } from "../quoting.ts";
-import { splitLine, Word } from "../words.ts";
+import { findExpectedWord } from "../call/expected_word.ts";
+import type { ShellCommand } from "../session/shell_command.ts";
+import { resolvePath } from "../call/resolve_path.ts";
+import { quoteWord } from "../words/quoting.ts";
+import { splitLine, Word } from "../words/words.ts";
 
 /** Lists the names of a znode's children. The list is empty if the server is unreachable. */
 export type ListChildren = (path: string) => Promise<readonly string[]>;

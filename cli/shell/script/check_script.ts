@@ -2,7 +2,7 @@
  * Walks a whole script without a server, so that a mistake in its last line is found before its first line
  * writes.
  */
-import type { ShellCommand } from "../shell_command.ts";
+import type { ShellCommand } from "../session/shell_command.ts";
 import { Interpreter } from "./interpreter.ts";
 import { DryRunShell } from "./dry_run.ts";
 

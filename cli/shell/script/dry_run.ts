@@ -8,11 +8,12 @@ import { dirname, resolve, sep } from "node:path";
 import { isStdinName, readWholeInput } from "../../../src/io/disk/read_input.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFileError } from "../../lib/kit/files/file_reason.ts";
-import { isStreamName } from "../operands.ts";
-import { withFileData } from "../parse_call.ts";
-import type { Answer, Call, DryRun, RunnerSession, ShellCommand } from "../shell_command.ts";
-import { type ShellHost, ShellState } from "../shell_state.ts";
-import type { Step } from "./transaction.ts";
+import type { Call } from "../call/command_syntax.ts";
+import { isStreamName } from "../call/operands.ts";
+import { withFileData } from "../call/parse_call.ts";
+import type { Step } from "../session/send_steps.ts";
+import type { Answer, DryRun, RunnerSession, ShellCommand } from "../session/shell_command.ts";
+import { type ShellHost, ShellState } from "../session/shell_state.ts";
 
 const noOutput = { isLost: false, problem: null, print() {}, warn() {}, keepUp() {} };
 

@@ -1,18 +1,19 @@
-import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { describeFailure } from "../../lib/kit/error_text.ts";
-import { printedWarnings } from "../../lib/kit/output.ts";
-import { AclNotes } from "../acl_notes.ts";
-import { formatCommandHelp } from "../help_text.ts";
-import type { Line, LineRunner, Outcome } from "../line_runner.ts";
-import type { Answer, Kept } from "../shell_command.ts";
-import { NoServerError } from "../shell_session.ts";
-import { countWrittenBytes, type ShellState } from "../shell_state.ts";
-import { Word } from "../words.ts";
-import { type Mistake, readLine, readWords, type Scope, type Statement } from "./statement.ts";
-import { OpenTransaction, StepError } from "./transaction.ts";
-import { Variables } from "./variables.ts";
-import { nounFor } from "../../lib/kit/text/quantities.ts";
 import { needsRaisedMaxBuffer } from "../../lib/connect/large_requests.ts";
+import { describeFailure } from "../../lib/kit/error_text.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { printedWarnings } from "../../lib/kit/output.ts";
+import { nounFor } from "../../lib/kit/text/quantities.ts";
+import { formatCommandHelp } from "../call/help_text.ts";
+import { AclNotes } from "../session/acl_notes.ts";
+import type { Line, LineRunner, Outcome } from "../session/line_runner.ts";
+import { StepError } from "../session/send_steps.ts";
+import type { Answer, Kept } from "../session/shell_command.ts";
+import { NoServerError } from "../session/shell_session.ts";
+import { countWrittenBytes, type ShellState } from "../session/shell_state.ts";
+import { Word } from "../words/words.ts";
+import { type Mistake, readLine, readWords, type Scope, type Statement } from "./statement.ts";
+import { OpenTransaction } from "./transaction.ts";
+import { Variables } from "./variables.ts";
 
 export interface InterpreterOptions {
   /** The values of `--var`. */

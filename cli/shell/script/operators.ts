@@ -3,10 +3,12 @@
  * takes an operator for an ordinary word, so its own error would blame another word.
  */
 import { quoteForShell } from "../../lib/kit/text/shell_word.ts";
-import { hidesData, listAbsoluteWords, type QuotingAdvice } from "../parse_call.ts";
-import type { Word } from "../words.ts";
+import { hidesData } from "../call/call_context.ts";
+import { listAbsoluteWords } from "../call/parse_call.ts";
+import type { QuotingAdvice } from "../call/quoting_advice.ts";
+import { describeOperator, operator as refusedOperator } from "../words/word_mistakes.ts";
+import type { Word } from "../words/words.ts";
 import type { Mistake, Scope, Statement } from "./statement.ts";
-import { describeOperator, operator as refusedOperator } from "./word_mistakes.ts";
 
 /** A line that has failed may also be blamed on an operator that is data elsewhere, as in `ls / |grep a`. */
 const operator = new RegExp(`${refusedOperator.source}|^[|&;]`, "s");

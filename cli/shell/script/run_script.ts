@@ -1,8 +1,8 @@
 import { formatCount, groupDigits } from "../../lib/kit/text/quantities.ts";
 import { truncateToWidth } from "../../lib/kit/text/table.ts";
-import type { Line, Outcome } from "../line_runner.ts";
-import { redactLine } from "../redact_line.ts";
-import type { Shell } from "../shell_command.ts";
+import type { Line, Outcome } from "../session/line_runner.ts";
+import { redactLine } from "../call/redact_line.ts";
+import type { Shell } from "../session/shell_command.ts";
 import type { Interpreter, Report } from "./interpreter.ts";
 import { LinesAhead } from "./lines_ahead.ts";
 

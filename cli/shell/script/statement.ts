@@ -3,10 +3,12 @@
  * by this same code.
  */
 import { type CliError, wrongUsage } from "../../lib/kit/errors.ts";
-import { describeUnknownCommand, findCommand } from "../find_command.ts";
-import { type CallContext, endsInComment, parseCall, type ParsedCall } from "../parse_call.ts";
-import type { Call, ShellCommand } from "../shell_command.ts";
-import { type Lookup, type SplitLine, splitLine, type Word } from "../words.ts";
+import type { CallContext } from "../call/call_context.ts";
+import type { Call } from "../call/command_syntax.ts";
+import { describeUnknownCommand, findCommand } from "../call/find_command.ts";
+import { endsInComment, parseCall, type ParsedCall } from "../call/parse_call.ts";
+import type { ShellCommand } from "../session/shell_command.ts";
+import { type Lookup, type SplitLine, splitLine, type Word } from "../words/words.ts";
 import { explainOperator } from "./operators.ts";
 import { isVariableName } from "./variables.ts";
 

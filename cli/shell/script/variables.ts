@@ -1,8 +1,8 @@
 import type { Stat } from "../../../mod.ts";
 import { findClosestWord } from "../../../src/base/nearest.ts";
-import type { Kept } from "../shell_command.ts";
-import { statToJson } from "../stat_text.ts";
-import type { Lookup, Value, Word } from "../words.ts";
+import type { Kept } from "../session/shell_command.ts";
+import { statToJson } from "../output/stat_text.ts";
+import type { Lookup, Value, Word } from "../words/words.ts";
 
 const encoder = new TextEncoder();
 

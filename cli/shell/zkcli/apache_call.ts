@@ -1,13 +1,14 @@
 /** Turns the words of a line for Apache's shell into a call of our command of the same name. */
-import { formatPerms, parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { checkPath } from "../../lib/kit/path_check.ts";
+import { formatPerms, parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { fromBase64 } from "../../lib/kit/text/show.ts";
+import { type Call, findFlag } from "../call/command_syntax.ts";
+import { parseCall } from "../call/parse_call.ts";
 import { oldVersionWarning } from "../commands/delete.ts";
 import { formatOldWatchWarning } from "../commands/old_watch.ts";
-import { findFlag, parseCall } from "../parse_call.ts";
-import type { Call, Shell, ShellCommand } from "../shell_command.ts";
-import { Word } from "../words.ts";
+import type { Shell, ShellCommand } from "../session/shell_command.ts";
+import { Word } from "../words/words.ts";
 import type { ApacheCommand } from "./apache_commands.ts";
 import { type ApacheCall, readApacheFlags, UnknownFlagError } from "./apache_syntax.ts";
 

@@ -1,13 +1,14 @@
 /** The commands of Apache's 3.9 shell, where their syntax or messages differ from ours. */
 import { NoNodeError, ZkError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { parseAcl } from "../../lib/kit/text/acl_text.ts";
-import { failure, type FailureKind } from "../../lib/kit/errors.ts";
 import { formatKeeperException } from "../../lib/kit/error_text.ts";
+import { failure, type FailureKind } from "../../lib/kit/errors.ts";
+import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
+import type { Call } from "../call/command_syntax.ts";
 import { deleteAllCommand } from "../commands/delete_all.ts";
 import { formatSubtreeListing } from "../commands/ls.ts";
-import type { Answer, Call, Shell } from "../shell_command.ts";
+import type { Answer, Shell } from "../session/shell_command.ts";
 
 export interface ApacheCommand {
   /** The usage line after the command's name. */

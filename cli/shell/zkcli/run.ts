@@ -1,11 +1,11 @@
 import { streamStdin } from "../../../src/io/disk/read_input.ts";
 import { decodeLines } from "../../lib/kit/text/lines.ts";
-import { createBatchHost, runBatch } from "../batch.ts";
-import { commandTable } from "../command_table.ts";
-import { streamHistoryBytesMax } from "../line_history.ts";
-import type { ShellOptions } from "../shell_options.ts";
-import { ShellSession } from "../shell_session.ts";
-import { ShellState } from "../shell_state.ts";
+import { createBatchHost, runBatch } from "../session/batch.ts";
+import { commandTable } from "../commands/command_table.ts";
+import { streamHistoryBytesMax } from "../session/line_history.ts";
+import type { ShellOptions } from "../session/shell_options.ts";
+import { ShellSession } from "../session/shell_session.ts";
+import { ShellState } from "../session/shell_state.ts";
 import { ZkCli } from "./zkcli.ts";
 
 /**

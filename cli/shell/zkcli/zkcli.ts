@@ -5,17 +5,17 @@
  * ours has still work, except those of the script language.
  */
 import type { ClientState } from "../../../mod.ts";
-import { CliError, failure, isWrongUsage, wrongUsage } from "../../lib/kit/errors.ts";
 import { describeFailure } from "../../lib/kit/error_text.ts";
+import { CliError, failure, isWrongUsage, wrongUsage } from "../../lib/kit/errors.ts";
 import { printedWarnings } from "../../lib/kit/output.ts";
 import { ApplyError } from "../../lib/subtrees/plans/apply_plan.ts";
-import { findCommand } from "../find_command.ts";
-import type { Line, LineRunner, Outcome } from "../line_runner.ts";
-import { findFlag } from "../parse_call.ts";
-import type { Answer, Call, ShellCommand } from "../shell_command.ts";
-import type { ShellState } from "../shell_state.ts";
-import { formatStat } from "../stat_text.ts";
-import { formatWatchEvent } from "../watch_text.ts";
+import { type Call, findFlag } from "../call/command_syntax.ts";
+import { findCommand } from "../call/find_command.ts";
+import { formatStat } from "../output/stat_text.ts";
+import { formatWatchEvent } from "../output/watch_text.ts";
+import type { Line, LineRunner, Outcome } from "../session/line_runner.ts";
+import type { Answer, ShellCommand } from "../session/shell_command.ts";
+import type { ShellState } from "../session/shell_state.ts";
 import { parseApacheCall, parseAsZoonCall, parseJavaInt, Uncaught } from "./apache_call.ts";
 import { type ApacheCommand, apacheCommands, formatApacheUsage } from "./apache_commands.ts";
 import { splitAsApache } from "./apache_syntax.ts";

@@ -3,7 +3,7 @@ import { spyOn } from "bun:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { listStopSignals } from "../../../cli/lib/kit/process/stop_signals.ts";
 import { defineShellCommand } from "../../../cli/shell/command.ts";
-import { Output } from "../../../cli/shell/output.ts";
+import { Output } from "../../../cli/shell/output/output.ts";
 import * as input from "../../../src/io/disk/read_input.ts";
 import * as terminal from "../../../src/io/process/is_terminal.ts";
 import * as library from "../../../src/library/client.ts";

@@ -1,7 +1,7 @@
 import type { ZooKeeper } from "../../../../mod.ts";
-import { commandTable } from "../../../../cli/shell/command_table.ts";
+import { commandTable } from "../../../../cli/shell/commands/command_table.ts";
 import { Interpreter } from "../../../../cli/shell/script/interpreter.ts";
-import { type ShellHost, ShellState } from "../../../../cli/shell/shell_state.ts";
+import { type ShellHost, ShellState } from "../../../../cli/shell/session/shell_state.ts";
 
 /** A shell on a client, with what it has printed. */
 export function shellOn(

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { loadCommands } from "../../../../../cli/command_table.ts";
-import { splitLine } from "../../../../../cli/shell/words.ts";
+import { splitLine } from "../../../../../cli/shell/words/words.ts";
 import { collectPrinted } from "../../../../kit/printed.ts";
 import { pickCases, slowTest } from "../../../../kit/runner/quick_run.ts";
 import { run } from "../../_run.ts";

@@ -9,7 +9,7 @@ import { defineShellCommand } from "../../../../../cli/shell/command.ts";
 import { defineStatusCommand } from "../../../../../cli/monitor/status/command.ts";
 import { defineCompletionCommand } from "../../../../../cli/setup/completion/command.ts";
 import { buildProgram } from "../../../../../cli/lib/kit/command_line/program.ts";
-import { commandTable } from "../../../../../cli/shell/command_table.ts";
+import { commandTable } from "../../../../../cli/shell/commands/command_table.ts";
 import { zoonVersion } from "../../../../../src/admin/version.ts";
 import { run } from "../../_run.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { fromBase64, hexDump, showData, showText } from "../../../../../cli/lib/kit/text/show.ts";
-import { splitLine } from "../../../../../cli/shell/words.ts";
+import { splitLine } from "../../../../../cli/shell/words/words.ts";
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
 
