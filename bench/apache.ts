@@ -82,17 +82,14 @@ await runBench("bench:apache", options, async (rig) => {
     if (rig.wants(part)) loads.unshift([shape.title, await measureLoads(rig, shape, slowFsync)]);
   }
   const apart = rig.wants("apart") ? await measureDistance(rig, options.rounds) : undefined;
-  const surroundings = rig.surroundings(apacheVersion);
   const pages = {
     "performance.md": [
-      surroundings,
+      rig.surroundings(apacheVersion),
       ...loads.map(([title, measured]) => rateTable(title, measured)),
       ...rows.length > 0 ? [ratioTable("Apache", rows.filter(hasRange))] : [],
     ].join("\n\n"),
-    ...apart && { "performance.md#apart": `${surroundings}\n\n${apart.table}` },
-    "measurements.md": [surroundings, ...loads.map(([title, measured]) => costTable(title, measured))].join(
-      "\n\n",
-    ),
+    ...apart && { "performance.md#apart": apart.table },
+    "measurements.md": loads.map(([title, measured]) => costTable(title, measured)).join("\n\n"),
   };
   return { pages, figures: { rows, loads: Object.fromEntries(loads), apart: apart?.rows } };
 });
