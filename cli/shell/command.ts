@@ -18,8 +18,8 @@ import { dropUnknownFlags, findClientConfigProblem, fromApacheFlags } from "./ap
 
 const more = `
 It has the commands and flags of ZooKeeper's zkCli.sh, and more. "zoon shell help create" explains one
-command. Without a command it shows a prompt, or runs a script from -f or a pipe. The manual explains
-variables, transactions and waiting.
+command. Without a command it shows a prompt, or runs a script from -f or a pipe. For variables,
+transactions and waiting, see "zoon help guide scripts".
 
 Without -s it uses the servers in the variable ZOON_SERVER, else your running "zoon ensemble", else
 the installed server, else localhost:2181. -s comes before the command; --server works anywhere.

@@ -3,6 +3,9 @@
 /** The pages outside docs/guide. One that is not Markdown is a file to install, and is printed unchanged. */
 export const otherPages: ReadonlyMap<string, string> = new Map([
   ...[
+    "bench-report",
+    "command-line",
+    "console-rules",
     "environment",
     "exit-codes",
     "image",
@@ -11,6 +14,7 @@ export const otherPages: ReadonlyMap<string, string> = new Map([
     "maximums",
     "metrics",
     "mntr",
+    "shell-rules",
     "tls",
     "zk-scripts",
   ]

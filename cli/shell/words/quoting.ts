@@ -1,5 +1,5 @@
 /**
- * Reads and writes quotes and escapes. A word has the bytes that bash would pass, or its line is refused:
+ * Reads and writes quotes and escapes. They work much as in bash:
  *
  * 1. A word that begins with a quote is read as in bash. Double quotes also have `\n \t \r \0 \xNN \uNNNN`.
  * 2. Any other word stays as typed, except for `\` before a blank. So JSON needs no quotes.

@@ -15,7 +15,7 @@ import { entryFor, ImportServer, saveJson } from "../../lib/subtrees/imports.ts"
 import { shellOn } from "../shell_on.ts";
 
 /**
- * The differences that docs/guide/shell.md promises:
+ * The differences that docs/guide/scripts.md promises:
  * - A transaction that fails writes nothing.
  * - All its changes have one zxid.
  * - With `--json`, `begin` and `commit` have results of their own.
