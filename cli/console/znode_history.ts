@@ -3,7 +3,7 @@
  *
  * Reading the logs checks no permissions. So each version of the data is shown only to those who could read
  * it then, and each name only to those who could list it, by the ACLs that the logs have for that time.
- * A znode's current ACL protects all its versions, too, and so does the last ACL of a deleted znode.
+ * A znode's current or last ACL also protects all earlier versions at its path.
  */
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
@@ -38,7 +38,7 @@ export interface LogSource {
 interface Life {
   /** By its newest ACL. Undefined until the logs contain one: they may begin after it was created. */
   isReadable?: boolean;
-  /** True if its last or current ACL is known, and lets this session read. */
+  /** True if this session may read it by its last or current ACL, and each later znode by its last ACL. */
   mayShow?: boolean;
 }
 
@@ -55,7 +55,9 @@ export async function readHistory(client: ZooKeeper, source: LogSource, path: st
     changes.push({ entry: toHistoryEntry(change), isReadable: life.isReadable, life });
     if (changes.length > changesMax) changes.shift();
     if (change.kind !== "delete") return;
-    life.mayShow = life.isReadable;
+    // Earlier znodes at this path often had the same data.
+    if (life.isReadable) life.mayShow = true;
+    else for (const each of changes) each.life.mayShow = false;
     life = {};
   });
   // Otherwise the logs lack the znode's deletion, and may lack its last ACL.

@@ -92,6 +92,8 @@ test.each([
   ["create /gone open, setData /gone", []],
   ["create /gone open, setACL /gone closed, delete /gone", []],
   ["create /gone open, setACL /gone closed, setACL /gone open, delete /gone", ["0"]],
+  ["create /gone open, delete /gone, create /gone open, setACL /gone closed, delete /gone", []],
+  ["create /open open, delete /open, create /open closed, delete /open, create /open open", ["4"]],
   ["create /open open, setACL /open closed, delete /open, create /open open", ["3"]],
   ["create /open open, setACL /open closed, create /open open", ["2"]],
   ["create /open open, delete /open, create /open closed, setACL /open open", ["0"]],
