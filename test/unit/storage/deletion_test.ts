@@ -9,6 +9,8 @@ import { create, entryOf, remove, setData } from "../../kit/storage/txns.ts";
 import { dirs, join, record } from "../../kit/storage/log_files.ts";
 
 const set = (path: string) => setData(path, null, 1);
+const check: TxnBody = { type: OpCode.check, path: "/a", version: 1 };
+const multi = (...txns: TxnBody[]): TxnBody => ({ type: OpCode.multi, txns });
 
 /** Txns by session 1 unless said otherwise, a second apart unless said otherwise, from zxid 1 on. */
 function deletionOf(
@@ -38,15 +40,14 @@ test("children that were deleted just before belong to the deletion, even with t
   expect(deletionOf("/a", txns)).toEqual([3, 5]);
   expect(deletionOf("/a/b", txns)).toEqual([3, 3]);
   expect(deletionOf("/a/c", txns)).toBeNull();
-  const multi: TxnBody = { type: OpCode.multi, txns: [remove("/a/b"), remove("/a")] };
-  expect(deletionOf("/a", [create("/a"), multi])).toEqual([2, 2]);
+  expect(deletionOf("/a", [create("/a"), multi(remove("/a/b"), remove("/a"))])).toEqual([2, 2]);
 });
 
 test("earlier deletions by the same session do not belong to it", () => {
   const first = [create("/a"), remove("/a/x")] as const;
   expect(deletionOf("/a", [...first, set("/a"), remove("/a/y"), remove("/a")])).toEqual([4, 5]);
   expect(deletionOf("/a", [...first, [remove("/a/y"), { waitMs: 20_000 }], remove("/a")])).toEqual([3, 4]);
-  const writing: TxnBody = { type: OpCode.multi, txns: [create("/a/y"), remove("/a/y")] };
+  const writing = multi(create("/a/y"), remove("/a/y"));
   expect(deletionOf("/a", [create("/a"), writing, remove("/a")])).toEqual([3, 3]);
 });
 
@@ -84,12 +85,18 @@ test("a deletion ends with its root, also if another session creates the subtree
 });
 
 test("a deletion that stopped halfway is found only if it was announced, and then lasts through a pause", () => {
-  const check: TxnBody = { type: OpCode.check, path: "/a", version: 1 };
-  const removeAfter = (...checks: TxnBody[]): TxnBody => ({
-    type: OpCode.multi,
-    txns: [...checks, remove("/a/x")],
-  });
   const later = [[remove("/a/y"), { waitMs: 20_000 }], [remove("/a/z"), { session: 2n }]] as const;
-  expect(deletionOf("/a", [create("/a"), removeAfter(check, check), ...later])).toEqual([2, 3]);
-  expect(deletionOf("/a", [create("/a"), removeAfter(check), ...later])).toBeNull();
+  expect(deletionOf("/a", [create("/a"), multi(check, check, remove("/a/x")), ...later])).toEqual([2, 3]);
+  expect(deletionOf("/a", [create("/a"), multi(check, remove("/a/x")), ...later])).toBeNull();
+  expect(deletionOf("/a", [create("/a"), multi(check, check, set("/b")), ...later])).toBeNull();
+});
+
+test.each([1n, 2n])("session %d continues a deletion that stopped halfway only within an hour", (session) => {
+  const deleteAfter = (minutes: number) =>
+    deletionOf("/a", [
+      multi(check, check, remove("/a/x")),
+      [multi(check, check, remove("/a/y")), { session, waitMs: minutes * 60_000 }],
+      [remove("/a"), { session }],
+    ]);
+  expect([deleteAfter(59), deleteAfter(61)]).toEqual([[1, 3], [2, 3]]);
 });

@@ -42,15 +42,17 @@ interface OpenRun extends DeleteRun {
   isAnnounced: boolean;
 }
 
-/** Deletes that are more than this many ms apart count as separate deletions, unless they were announced. */
+/** Deletes that are more than this many ms apart count as separate deletions. */
 const pauseMaxMs = 10_000;
+/** The same after an announced delete. It leaves the time to fix a permission, and to delete the rest. */
+const announcedPauseMaxMs = 60 * 60_000;
 
 /**
  * Finds the last deletion of a znode. Deletes count as one deletion if one session did them without a longer
  * pause, and made no other change in the subtree meanwhile.
  *
  * A deletion that stops halfway looks like any client's deletes below the znode. So it is found only if it
- * was announced, as `deleteSubtree` does: with a multi that begins with two checks of the znode.
+ * was announced, as `deleteSubtree` does: with a multi of two checks of the znode, and then only deletes.
  *
  * @returns Null if the logs have no deletion of it. @throws {CorruptLogError | DiskError}
  */
@@ -68,7 +70,9 @@ export function findLastDeletion(
   );
   const findRun = (session: SessionId, timeMs: number) => {
     const run = begun.get(session);
-    return run && (run.isAnnounced || timeMs - run.lastMs <= pauseMaxMs) ? run : undefined;
+    return run && timeMs - run.lastMs <= (run.isAnnounced ? announcedPauseMaxMs : pauseMaxMs)
+      ? run
+      : undefined;
   };
   const changes = readChanges({
     ...search,
@@ -99,6 +103,7 @@ export function findLastDeletion(
     [run.lastZxid, run.lastMs] = [zxid, timeMs];
     if (!isEnd && !isBesideWrite) begun.set(session, run);
     if (isComplete || run.isAnnounced) {
+      if (found !== null && timeMs - found.timeMs > announcedPauseMaxMs) runs = [];
       if (!runs.includes(run)) runs.push(run);
       const firstZxid = Math.min(...runs.map((each) => each.firstZxid));
       found = { runs, isComplete, firstZxid, zxid, timeMs, session, isEnd, deletedLater: new Map() };
@@ -116,5 +121,7 @@ export function findLastDeletion(
 
 function isAnnouncement(txn: TxnBody, path: string): boolean {
   if (txn.type !== OpCode.multi || txn.txns.length < 2) return false;
-  return txn.txns.slice(0, 2).every((part) => part.type === OpCode.check && part.path === path);
+  return txn.txns.every((part, at) =>
+    at < 2 ? part.type === OpCode.check && part.path === path : part.type === OpCode.delete
+  );
 }
