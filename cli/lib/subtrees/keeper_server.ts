@@ -27,10 +27,15 @@ const requestBody = new JuteWriter();
 /**
  * Deletes a znode and all below it in one txn.
  *
+ * @param onSend Called just before the removal is sent.
  * @returns How many znodes were deleted. Null: nothing was, and other requests will tell why.
  * @throws {ZkError} If the connection broke.
  */
-export async function deleteInOneRequest(client: ZooKeeper, path: string): Promise<number | null> {
+export async function deleteInOneRequest(
+  client: ZooKeeper,
+  path: string,
+  onSend: () => void,
+): Promise<number | null> {
   const serverPath = withChroot(client.chroot, path);
   const below = await sendIfSupported(
     client,
@@ -40,6 +45,7 @@ export async function deleteInOneRequest(client: ZooKeeper, path: string): Promi
   );
   const count = 1 + (below?.int() ?? limits.removedZnodesMax);
   if (count > limits.removedZnodesMax) return null;
+  onSend();
   // The znode limit makes the removal fail if there are new znodes, or some that this session cannot see.
   const reply = await sendIfSupported(
     client,

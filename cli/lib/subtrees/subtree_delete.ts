@@ -9,7 +9,7 @@ import {
 } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { ifMissing } from "../../../src/client/errors.ts";
-import { failure } from "../kit/errors.ts";
+import { failure, interrupted } from "../kit/errors.ts";
 import { formatZkError } from "../kit/error_text.ts";
 import { isReservedPath } from "../kit/reserved_paths.ts";
 import { deleteInOneRequest } from "./keeper_server.ts";
@@ -37,6 +37,8 @@ export interface DeleteOptions {
   readonly batch?: number;
   readonly signal: AbortSignal;
   readonly onFound?: (count: number) => void;
+  /** Called before deletes are sent. Until then, it is certain that nothing is deleted. */
+  readonly onSend?: () => void;
   readonly onDeleted?: (count: number, of: number) => void;
 }
 
@@ -61,7 +63,11 @@ export async function deleteSubtree(
   options: DeleteOptions,
 ): Promise<number> {
   const { batch = 1000, signal, onFound, onDeleted } = options;
-  const atOnce = options.batch === undefined ? await deleteInOneRequest(client, root) : null;
+  const onSend = () => {
+    if (signal.aborted) throw interrupted();
+    options.onSend?.();
+  };
+  const atOnce = options.batch === undefined ? await deleteInOneRequest(client, root, onSend) : null;
   if (atOnce !== null) return atOnce;
   let deleted = 0;
   for (let round = 1;; round++) {
@@ -77,6 +83,7 @@ export async function deleteSubtree(
     };
     try {
       for await (const paths of listChildrenFirst(client, root, { signal, onFound: onListed })) {
+        onSend();
         if (batch > 0) await deleteInBatches(client, root, groupPaths(paths, batch), signal, done);
         else await deleteOneByOne(client, root, paths, signal, done);
       }

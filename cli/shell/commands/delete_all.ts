@@ -131,14 +131,17 @@ async function deleteOneSubtree(
 ): Promise<number> {
   const { client, signal } = shell;
   const progress = shell.progress();
+  // If nothing was sent, `undelete` would find an older deletion of the path.
+  let uncertain: string[] = [];
   // An interruption does not wait for this command, and deletes may be in flight.
-  const onInterrupt = () => undo?.adviseAfterStop(path);
+  const onInterrupt = () => undo?.adviseAfterStop(uncertain);
   signal.addEventListener("abort", onInterrupt);
   try {
     return await deleteSubtree(client, path, {
       batch,
       signal,
       onFound: (count) => progress.update(() => `${groupDigits(count)} znodes found`),
+      onSend: () => uncertain = [path],
       onDeleted(count, of) {
         undo?.paths.add(path);
         progress.update(() => `${groupDigits(count)} of ${groupDigits(of)} znodes deleted`);
@@ -148,7 +151,7 @@ async function deleteOneSubtree(
     if (undo === null || signal.aborted || error instanceof NoNodeError) throw error;
     // The transactions behind the refused one may still succeed.
     const isKnown = !isOutcomeUnknown(error) && await client.sync("/").then(() => true, () => false);
-    undo.adviseAfterStop(...isKnown ? [] : [path]);
+    undo.adviseAfterStop(isKnown ? [] : uncertain);
     throw error;
   } finally {
     signal.removeEventListener("abort", onInterrupt);
@@ -188,7 +191,7 @@ async function prepareUndo(shell: Shell) {
     paths,
     formatSummary: (count: number) =>
       `Deleted ${formatCount(count, "znode")}. ${advise(count === 1 ? "it" : "them")}`,
-    adviseAfterStop(...uncertain: string[]) {
+    adviseAfterStop(uncertain: readonly string[]) {
       for (const path of uncertain) paths.add(path);
       if (paths.size > 0) shell.warn(`Some znodes may be deleted. ${advise("them")}`);
     },

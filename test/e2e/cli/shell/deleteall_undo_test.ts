@@ -1,6 +1,7 @@
 /** On a terminal, a `deleteall` that stops halfway prints the command that undoes it. */
 import { expect, test } from "bun:test";
 import { connect, Perms, type ZooKeeper } from "../../../../mod.ts";
+import { startProxy } from "../../../kit/network/proxy.ts";
 import { startServer } from "../../../kit/processes/server.ts";
 import { TerminalRun } from "../../../kit/processes/terminal.ts";
 import { runZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
@@ -50,4 +51,26 @@ test("after a refusal, but only if something was deleted", async () => {
   const refused = run("/app/z");
   await refused.line(/not deleted/);
   expect(refused.screen.lines.join("\n")).not.toContain("undelete");
+});
+
+test("not after Ctrl-C before any delete was sent, as undelete would find an older deletion", async () => {
+  await using server = await startServer();
+  await using zk = await connect(server.address);
+  await plant(zk, "/app", 1);
+  const { promise: isListing, resolve } = Promise.withResolvers<void>();
+  using proxy = await startProxy(server.address, () => ({
+    onRequest(frame) {
+      if (!frame.includes("/app")) return;
+      resolve();
+      return null;
+    },
+  }));
+  const shell = new TerminalRun([zoonBinary, "shell", "-s", proxy.address, "deleteall", "/app"], {
+    columns: 400,
+  });
+  await isListing;
+  shell.signal("SIGINT");
+  await shell.line(/Interrupted/);
+  await shell.ended;
+  expect(shell.screen.lines.join("\n")).not.toContain("undelete");
 });

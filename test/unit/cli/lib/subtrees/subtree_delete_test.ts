@@ -83,3 +83,15 @@ slowTest("a subtree that is listed in several portions is deleted once", async (
   ]);
   expect(multis).toBeLessThanOrEqual(7);
 });
+
+test.each([undefined, 0, 3])(
+  "an interruption during the listing deletes nothing (batch: %p)",
+  async (batch) => {
+    const server = await new ImportServer().plant(before);
+    let interruption: AbortController | undefined = undefined;
+    const client = await server.connect({ onRequest: () => interruption?.abort() });
+    interruption = new AbortController();
+    await expectFailure(deleteSubtree(client, "/app", { batch, signal: interruption.signal }), "Interrupted");
+    expect(Object.keys(server.read())).toEqual(Object.keys(before));
+  },
+);
