@@ -60,7 +60,21 @@ function findOverriddenFlags(
   return `${ignored.join(" and ")} ${ignored.length === 1 ? "has" : "have"} no effect ${cause}`;
 }
 
-export function findOperandWarnings(
+/** @param operands The operands before their paths were made absolute. */
+export function findCallWarnings(
+  command: CommandSyntax,
+  call: Call,
+  operands: readonly Word[],
+  context: CallContext,
+): string[] {
+  const warnings = command.findWarnings?.(call) ?? [];
+  for (let at = 0; at < operands.length; at++) {
+    for (const warning of findOperandWarnings(command, at, operands[at], context)) warnings.push(warning);
+  }
+  return warnings.length > 1 ? [...new Set(warnings)] : warnings;
+}
+
+function findOperandWarnings(
   command: CommandSyntax,
   at: number,
   word: Word,

@@ -1,9 +1,9 @@
 /** Turns the words after a command's name into a call. */
 import { wrongUsage } from "../../lib/kit/errors.ts";
-import { hasTextBetweenQuotes } from "../words/word_mistakes.ts";
+import { hasTextBetweenQuotes, mayHaveMistake } from "../words/word_mistakes.ts";
 import { Word } from "../words/words.ts";
 import { type CallContext, hidesData } from "./call_context.ts";
-import { findFlagWarning, findOperandWarnings, findValueWarnings } from "./call_warnings.ts";
+import { findCallWarnings, findFlagWarning, findValueWarnings } from "./call_warnings.ts";
 import { type Call, type CommandSyntax, operandAt, type OperandSpec } from "./command_syntax.ts";
 import { decodeBase64 } from "./operands.ts";
 import {
@@ -65,7 +65,9 @@ export function parseCall(
   const placed = placeOperands(command, words, operands, flags, context);
   if (context.isPrompt === true) refuseTabAfterPath(command, words, placed);
   refuseSplitData(command, words, placed, flags, context);
-  if (context.isLine === true) refuseMisreadWords(command, words, placed, given, context);
+  if (context.isLine === true && words.some(({ source }) => mayHaveMistake(source))) {
+    refuseMisreadWords(command, words, placed, given, context);
+  }
   const checked = placed.map((word, at) => checkOperand(operandAt(command, at)!, word, flags, context));
   const dataWord = checked[command.operands.findIndex(({ kind }) => kind === "data")];
   const isBase64 = flags.base64 === true && dataWord?.isPending === false && flags.file === undefined;
@@ -78,12 +80,9 @@ export function parseCall(
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) {
     command.check?.(call, placed, words);
   }
-  const warnings = command.findWarnings?.(call) ?? [];
-  for (let at = 0; at < placed.length; at++) {
-    for (const warning of findOperandWarnings(command, at, placed[at], context)) warnings.push(warning);
-  }
+  const warnings = findCallWarnings(command, call, placed, context);
   valueWarnings.push(...findValueWarnings(command, given, call, placed, context));
-  return { call, help: false, words, warnings: [...new Set(warnings)], valueWarnings };
+  return { call, help: false, words, warnings, valueWarnings };
 }
 
 /** @returns The call with the content of its `--file` as data. @throws {CliError} */

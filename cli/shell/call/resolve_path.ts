@@ -20,7 +20,7 @@ export function resolvePath(word: Word, currentZnode: string | null, sequential 
   // A variable whose value is not known yet may hold an absolute path.
   const mayBeAbsolute = source.uses[0]?.isFirst === true && source.uses[0].value.isPending === true;
   const text = mayBeAbsolute ? word.text.replace(/^\/?/, "/") : word.text;
-  if (currentZnode === null && word.hasPassword && !text.startsWith("/")) {
+  if (currentZnode === null && !text.startsWith("/") && word.hasPassword) {
     throw wrongUsage('A path begins with "/", and comes before the ACL', "Path must start with / character");
   }
   if (currentZnode === null || text === "") return checkPath(text, sequential);

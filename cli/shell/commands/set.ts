@@ -55,30 +55,31 @@ export const setCommand = defineCommand({
       ? await client.sync(path).then(() => hasData(client, path, call.data))
       : null;
     if (same !== null && [undefined, -1, same.version].includes(version)) {
-      return buildAnswer(call, same, false);
+      return buildAnswer(call, { stat: same }, false);
     }
-    const { stat, inherited, isCreated }: Written = parents
+    const written: Written = parents
       ? await (isPipeline ? setOrCreatePipelined : setOrCreate)(call, shell)
       : { stat: await client.setData(path, call.data, version) };
     if (call.flags["if-different"] && !shell.isZkCli) {
-      shell.warn(`${isCreated ? "Created" : "Changed"} ${showText(path)}`);
+      shell.warn(`${written.isCreated ? "Created" : "Changed"} ${showText(path)}`);
     }
-    return { ...buildAnswer(call, stat), inherited };
+    return buildAnswer(call, written);
   },
   inTransaction: {
     without: ["parents", "if-different"],
     add: (call, multi) => void multi.setData(call.text(0), call.data, call.flags.version),
-    answer: (call, result) => buildAnswer(call, (result as { readonly stat: Stat }).stat),
+    answer: (call, result) => buildAnswer(call, result as { readonly stat: Stat }),
   },
 });
 
-/** @param stat Null only if the call neither prints nor keeps it. */
-function buildAnswer(call: Call<typeof flags>, stat: Stat | null, changed = true): Answer {
+/** The Stat is null only if the call neither prints nor keeps it. */
+function buildAnswer(call: Call<typeof flags>, { stat, inherited }: Written, changed = true): Answer {
   const path = call.text(0);
   return {
     text: call.flags.stat ? formatStat(stat!) : null,
     json: () => ({ path, ...(call.flags["if-different"] ? { changed } : {}), stat: statToJson(stat!) }),
     value: { data: path, stat },
+    inherited,
   };
 }
 

@@ -18,9 +18,9 @@ export class LinesAhead {
 
   [Symbol.asyncIterator]() {
     return {
-      next: async () => {
+      next: () => {
         this.#linesSinceLook++;
-        return await (this.#ahead.shift() ?? this.#source.next());
+        return this.#ahead.shift() ?? Promise.resolve(this.#source.next());
       },
     };
   }

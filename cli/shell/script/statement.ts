@@ -81,12 +81,11 @@ export function readWords(
     const context = name === null
       ? scope
       : { ...scope, hasVariable: true, withStat: scope.namesWithFields?.has(name) !== false };
-    const parsed = parseCall(command, rest, context);
+    const { call, help, words, warnings, valueWarnings } = parseCall(command, rest, context);
     if (hasOpenQuote) throw notClosed();
-    const { call, help } = parsed;
     if (name !== null && (command.keeps === undefined || help)) throw noResultError(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
-    return { name, command, ...parsed };
+    return { name, command, call, help, words, warnings, valueWarnings };
   } catch (error) {
     return { name, command, words: rest, error, hasOpenQuote };
   }

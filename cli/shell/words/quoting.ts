@@ -63,6 +63,7 @@ export function isBlank(char: string): boolean {
 function defineReader(escapes: RegExp, decode: (escape: string) => Piece, hasVariables = true) {
   const pattern = new RegExp(hasVariables ? `${escapes.source}|${variables.source}` : escapes.source, "gs");
   return (text: string): Piece[] => {
+    if (!/[\\$]/.test(text)) return [text];
     const pieces: Piece[] = [];
     let end = 0;
     for (const { 0: typed, 1: bareName, 2: nameInBraces, 3: field, index } of text.matchAll(pattern)) {

@@ -91,6 +91,7 @@ const rulesByRole: Readonly<Record<WordRole, readonly Rule[]>> = {
 
 /** Most words have none of the characters that the rules look for. */
 const special = /[$`\\"';|&<>{~*]/;
+const specialInQuotes = /[$`\\*]/;
 /** Matches a variable, or else an expansion that only bash has. */
 const expansions = new RegExp(`${variables.source}|\\$[{\\d(@*#?$!-]|\``, "g");
 /** Matches a key such as `"$ref":`. */
@@ -124,6 +125,11 @@ export function hasUnclearQuotes([first, ...rest]: readonly Source[]): boolean {
   return first.isQuoted === true && /["']/.test(first.unquoted + rest.map(({ typed }) => typed).join(""));
 }
 
+/** False if no rule can refuse the word, whatever its role. */
+export function mayHaveMistake({ typed, isQuoted, unquoted }: Source): boolean {
+  return (isQuoted && unquoted === "" ? specialInQuotes : special).test(typed) && typed !== "\\'";
+}
+
 /**
  * @param names The names of the variables that are set.
  * @returns What bash would do differently with a word; undefined if the word may run.
@@ -134,7 +140,7 @@ export function findWordMistake(
   names: Iterable<string>,
 ): WordMistake | undefined {
   const { typed, isQuoted, unquoted } = source;
-  if (!special.test(typed) || typed === "\\'") return undefined;
+  if (!mayHaveMistake(source)) return undefined;
   if (role === "other" && !/[ \t]/.test(typed) && isJson(typed.replace(/^--[\w-]+=/, ""))) {
     return findExpansion(typed.replace(jsonKey, '"'), source, names);
   }

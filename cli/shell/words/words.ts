@@ -88,6 +88,10 @@ export class Word {
    */
   readonly bare: string;
   readonly source: Source;
+  /** True if the word contains a placeholder for a value that is not known yet. */
+  readonly isPending: boolean = false;
+  /** The name of an empty or blank variable in the word; undefined if there is none. */
+  readonly emptyPart: string | undefined;
   #data: Uint8Array | null | undefined;
 
   constructor(text: string, more: Partial<Pick<Word, "bare" | "source" | "data">> = {}) {
@@ -95,6 +99,10 @@ export class Word {
     this.bare = more.bare ?? text;
     this.source = more.source ?? untyped;
     this.#data = more.data;
+    for (const { name, value, text } of this.source.uses) {
+      this.isPending ||= value.isPending === true;
+      this.emptyPart ??= value.emptyPart ?? (text.trim() === "" ? name : undefined);
+    }
   }
 
   /** True if part of the word comes from a variable. */
@@ -119,19 +127,6 @@ export class Word {
     const [use] = this.source.uses;
     if (use !== undefined) return `the word with $${use.name}`;
     return this.hasPassword ? "the word with a password" : JSON.stringify(this.text);
-  }
-
-  /** True if the word contains a placeholder for a value that is not known yet. */
-  get isPending(): boolean {
-    return this.source.uses.some(({ value }) => value.isPending === true);
-  }
-
-  /** The name of an empty or blank variable in the word; undefined if there is none. */
-  get emptyPart(): string | undefined {
-    const use = this.source.uses.find(({ text, value }) =>
-      text.trim() === "" || value.emptyPart !== undefined
-    );
-    return use?.value.emptyPart ?? use?.name;
   }
 
   /**
@@ -216,7 +211,7 @@ function maskQuoted({ quote, body }: Segment): string {
 
 /** Collects the text, bytes and values of one word. */
 class Content {
-  readonly #unset = new Set<string>();
+  #unset: Set<string> | undefined;
   /** The parts of the word before `#text`. */
   readonly #parts: Uint8Array[] = [];
   #text = "";
@@ -234,7 +229,7 @@ class Content {
     if (piece instanceof Uint8Array) return this.#addBytes(piece);
     const value = lookup(piece.name, piece.field);
     if (value !== undefined) return this.#addValue(piece.name, value);
-    this.#unset.add(piece.name);
+    (this.#unset ??= new Set()).add(piece.name);
     this.#text += piece.typed;
   }
 
@@ -252,10 +247,11 @@ class Content {
     else this.#uses.push({ name, value, text: decoder.decode(data), isFirst });
   }
 
-  word(typed: Omit<Source, "uses" | "unset" | "problem">): Word {
+  word({ start, typed, isQuoted, unquoted, hasTabAfter }: Omit<Source, "uses" | "unset" | "problem">): Word {
     const bare = this.#bare ?? undefined;
     const uses = this.#uses;
-    const source = { ...typed, uses, unset: this.#unset, problem: this.#problem };
+    const unset = this.#unset ?? noNames;
+    const source = { start, typed, isQuoted, unquoted, hasTabAfter, uses, unset, problem: this.#problem };
     if (this.#parts.length === 0) return new Word(this.#text, { bare, source });
     const bytes = new Uint8Array(Buffer.concat([...this.#parts, encoder.encode(this.#text)]));
     const isNull = bytes.length === 0 && uses.length === 1 && uses[0].value.data === null;
