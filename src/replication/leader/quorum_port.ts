@@ -67,7 +67,10 @@ export class QuorumPort {
         failure = error;
       }
     }
-    if (failure !== undefined && this.#listeners.length === 0) throw failure;
+    if (failure === undefined || this.#listeners.length > 0) return;
+    // The next call tries these addresses again.
+    if (this.#addresses === wanted) this.#addresses = "";
+    throw failure;
   }
 
   /** @returns The learners that waited for this server to lead. */

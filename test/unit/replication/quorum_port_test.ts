@@ -110,4 +110,13 @@ describe("a quorum port of two addresses", () => {
     doorway.network.unresolved.add("gone").add("h");
     await expectFailure(doorway.open("gone", "h"), "no address for h");
   });
+
+  test("is opened by a later call after it has failed", async () => {
+    const doorway = new Doorway();
+    doorway.network.unresolved.add("gone").add("h");
+    await expectFailure(doorway.open("gone", "h"), "no address for h");
+    doorway.network.unresolved.delete("h");
+    await doorway.open("gone", "h");
+    expect((await doorway.connect(1)).isClosed()).toBe(false);
+  });
 });
