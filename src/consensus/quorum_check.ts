@@ -55,9 +55,14 @@ export class QuorumCheck {
       return true;
     }
     if (this.#answers.length + this.#nextAnswers.length >= limits.unconfirmedAnswersMax) return false;
+    this.afterNextRound(answer);
+    return true;
+  }
+
+  /** As {@link whenConfirmed}, but never drops `answer`. The caller must limit how often it asks. */
+  afterNextRound(answer: () => void): void {
     this.#nextAnswers.push(answer);
     this.start();
-    return true;
   }
 
   /**

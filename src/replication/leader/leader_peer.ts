@@ -420,6 +420,10 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     return this.#protocol.check.whenConfirmed(answer, asker);
   }
 
+  afterNextRound(answer: () => void): void {
+    this.#protocol.check.afterNextRound(answer);
+  }
+
   confirm(): number {
     return this.#protocol.check.start();
   }

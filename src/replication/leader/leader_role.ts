@@ -361,11 +361,15 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#answerSyncs();
   }
 
+  /**
+   * No renewal may be dropped, since a worker matches the answers by their order. Few can wait: a process
+   * with an open renewal asks again only at its regular interval, and a leader without a quorum steps down.
+   */
   renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
     const { learners } = this.#options;
     const ending = listClosingIds(sessions);
     if (learners === null) done(ending);
-    else learners.whenConfirmed(() => done(ending));
+    else learners.afterNextRound(() => done(ending));
   }
 
   /**

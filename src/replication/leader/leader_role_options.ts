@@ -46,6 +46,8 @@ export interface Learners {
    * @returns False if too many answers wait already; then `answer` is dropped.
    */
   whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean;
+  /** See `QuorumCheck.afterNextRound`. */
+  afterNextRound(answer: () => void): void;
   /**
    * Asks the followers whether they still follow.
    * @returns The round that `LeaderRole.onConfirmed` reports.

@@ -191,6 +191,7 @@ export class HubBench {
         isConfirmedBy: () => false,
         confirmAfterPause: () => {},
         whenConfirmed: () => this.mayWait,
+        afterNextRound: () => {},
         confirm: () => {
           const round = this.#confirmRound + 1;
           if (this.followersAnswer) this.confirm();

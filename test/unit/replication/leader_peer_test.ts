@@ -655,6 +655,19 @@ describe("learners that send more requests than can be committed", () => {
     expect(learner.packets().filter(({ type }) => type === PacketType.revalidate).length).toBe(20_000);
   });
 
+  test("to look up sessions do not make the leader skip one of its own renewals", async () => {
+    const { group, leader, hold, release } = await withLearner(3);
+    hold();
+    while ((leader.peer as LeaderPeer).whenConfirmed(() => {}));
+    // A worker matches the answers to its renewals by their order.
+    const answered: number[] = [];
+    for (const number of [1, 2]) leader.role!.renew([], () => answered.push(number));
+    await group.settle();
+    expect(answered).toEqual([]);
+    await release();
+    expect(answered).toEqual([1, 2]);
+  });
+
   slowTest("to look up sessions are disconnected at the limit, members too", async () => {
     const { leader, follower, learner, hold } = await withLearner(3);
     hold();
