@@ -608,8 +608,10 @@ export class LeaderProtocol {
   /** Resumes the learners that waited for another learner to finish synchronizing or to disconnect. */
   #resumeWaitingLearners(free: LearnerProgress): void {
     if (this.#isOver) return;
+    // Nobody waits to replace a connection that is still introducing itself.
+    const isReplaceable = !free.isIntroducing && !this.#learners.has(free);
     for (const learner of this.#learners.findByServerId(free.serverId)) {
-      if (learner.phase !== "waitReplace" || this.#learners.has(free)) continue;
+      if (learner.phase !== "waitReplace" || !isReplaceable) continue;
       learner.phase = "waitSync";
       if (this.#phase !== "history") this.#maybeSynchronize(learner);
     }
