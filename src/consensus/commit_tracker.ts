@@ -23,11 +23,17 @@ export interface CommitTrackerEffects {
  * A standalone server is a leader whose only voter is the server itself. It acks a proposal after the fsync.
  */
 export class CommitTracker {
+  /** In both tallies, `acked <= lastProposed`. A voter of both has the same ack in both. */
   #tally: Tally;
   /** During a reconfiguration: the new quorum, which must also ack the reconfig txn and all later ones. */
   #next: Tally | null = null;
+  /** The zxid of the reconfig txn. `next != null => lastCommitted < nextFrom <= lastProposed`. */
   #nextFrom: Zxid = 0;
   #lastProposed: Zxid;
+  /**
+   * `the zxid that a quorum has acked <= lastCommitted <= lastProposed`. The first is lower after {@link
+   * onResynced}, or if a new quorum lags.
+   */
   #lastCommitted: Zxid;
 
   /**
@@ -144,6 +150,23 @@ export class CommitTracker {
     assert(this.#tally.highestAckedZxid() < firstZxid, "an acked txn cannot be refused");
     this.#lastProposed = firstZxid - 1;
   }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(): void {
+    const [tally, next, proposed] = [this.#tally, this.#next, this.#lastProposed];
+    assert(this.#lastCommitted <= proposed, "committed <= proposed");
+    assert(this.#findQuorumZxid() <= this.#lastCommitted, "a txn is committed once a quorum has acked it");
+    assert(
+      Math.max(tally.highestAckedZxid(), next?.highestAckedZxid() ?? 0) <= proposed,
+      "acked <= proposed",
+    );
+    if (next === null) return;
+    assert(
+      this.#lastCommitted < this.#nextFrom && this.#nextFrom <= proposed,
+      "two quorums count only while the reconfig txn is outstanding",
+    );
+    assert(tally.agreesWith(next), "a voter's ack counts in both quorums");
+  }
 }
 
 /** The acks of one configuration's voters. */
@@ -186,5 +209,12 @@ class Tally {
 
   highestAckedZxid(): Zxid {
     return Math.max(...this.#acked);
+  }
+
+  /** True if each voter of both tallies has the same ack in both. */
+  agreesWith(other: Tally): boolean {
+    return this.#quorum.voters.every((voter, at) =>
+      (other.ackedBy(voter) ?? this.#acked[at]) === this.#acked[at]
+    );
   }
 }

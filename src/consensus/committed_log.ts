@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { Deque } from "../base/deque.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
@@ -20,11 +21,12 @@ export interface LoggedEntry {
 export class CommittedLog {
   readonly #countMax: number;
   readonly #bytesMax: number;
+  /** `entries.length <= countMax`. */
   readonly #entries = new Deque<LoggedEntry>();
+  /** The size of all entries. `bytes <= bytesMax`, unless there is only one entry. */
   #bytes = 0;
+  /** `base < min <= max`, if there are entries. */
   #base: Zxid = -1;
-  /** Zxid of the last appended entry; -1 for none. */
-  #newest: Zxid = -1;
 
   /**
    * @param countMax Maximum number of entries (`commitLogCount`). Fewer are kept if their size exceeds
@@ -62,7 +64,7 @@ export class CommittedLog {
   /** Appends a copy of the entry of txn `zxid`; see {@link appendWithoutCopy}. */
   append(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     if (!this.#isNew(zxid)) return;
-    if (this.#countMax === 0) this.#base = this.#newest = zxid;
+    if (this.#countMax === 0) this.#base = zxid;
     else this.appendWithoutCopy({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
   }
 
@@ -74,7 +76,6 @@ export class CommittedLog {
     if (!this.#isNew(entry.zxid)) return;
     this.#bytes += entry.end - entry.start;
     this.#entries.push(entry);
-    this.#newest = entry.zxid;
     while (this.length > this.#countMax || (this.#bytes > this.#bytesMax && this.length > 1)) {
       this.#dropOldest();
     }
@@ -95,18 +96,27 @@ export class CommittedLog {
   /** Removes all entries. The next one follows `base`. */
   clear(base: Zxid): void {
     this.#base = base;
-    this.#newest = -1;
     this.#entries.clear();
     this.#bytes = 0;
   }
 
   #isNew(zxid: Zxid): boolean {
-    return zxid > this.#base && zxid > this.#newest;
+    return zxid > this.#base && zxid > this.max;
   }
 
   #dropOldest(): void {
     const { zxid, start, end } = this.#entries.shift()!;
     this.#base = zxid;
     this.#bytes -= end - start;
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. It reads only the ends of a long log. */
+  checkInvariants(): void {
+    const { length } = this;
+    assert(length <= this.#countMax && (this.#bytes <= this.#bytesMax || length === 1), "the log is bounded");
+    assert(length === 0 || (this.#base < this.min && this.min <= this.max), "the entries follow the base");
+    if (length > 1) return;
+    const only = this.#entries.peek();
+    assert(this.#bytes === (only ? only.end - only.start : 0), "a dropped entry no longer counts");
   }
 }

@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import { backoffMs } from "../base/backoff.ts";
 import { timeouts } from "../base/timeouts.ts";
 import { longMin, type Notification, notificationVersion, type PeerState } from "../protocol/notification.ts";
-import type { ServerId } from "../quorum/quorum.ts";
+import { type ServerId, votesInAny } from "../quorum/quorum.ts";
 import { ElectedLeader } from "./elected_leader.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes, InitialVote } from "./election_host.ts";
 import { LookingServers } from "./looking_servers.ts";
@@ -42,17 +42,27 @@ export class Election {
   readonly #effects: ElectionEffects;
   readonly #times: ElectionTimes;
   #membership: ElectionMembership;
+  /** `voters = the union of the voters of membership.quorums`. */
   #voters: ReadonlySet<ServerId>;
 
   #state: PeerState = "LOOKING";
   /** The current election round (Apache's logical clock). */
   #round = 0;
-  /** The result of the last election. */
+  /**
+   * The result of the last election.
+   * `state != LOOKING => elected is set, and (state = LEADING <=> elected.leader = self)`.
+   */
   #elected: ElectedLeader | undefined;
 
-  /** This server's own data while it takes part in a round, else undefined. */
+  /**
+   * This server's own data while it takes part in a round, else undefined.
+   * `initial is set => state = LOOKING`. Without `initial`, the votes are empty and no timer is set.
+   */
   #initial: InitialVote | undefined;
-  /** True if this server does not vote, and only waits for the result. */
+  /**
+   * True if this server does not vote, and only waits for the result.
+   * In a round, `observes => membership.selfObserves`.
+   */
   #observes = false;
   /**
    * From this time on (monotonic ms), this server assumes that the others need it:
@@ -62,24 +72,41 @@ export class Election {
    *   is then complete.
    */
   #neededFromMs = Infinity;
-  /** This server is not a candidate and votes for nobody yet, so its vote does not count. */
+  /**
+   * This server is not a candidate and votes for nobody yet, so its vote does not count.
+   * In a round, `abstains => !initial.isCandidate`.
+   */
   #abstains = false;
   #hasVouched = true;
   /** This server's own data when the last election was decided. */
   #decidedWith: InitialVote | undefined;
-  /** Set if the leader changed its vote in the round that elected it: {@link look} continues that round. */
+  /**
+   * Set if the leader changed its vote in the round that elected it: {@link look} continues that round.
+   * `unfinishedWith is set => unfinishedWith = decidedWith, and initial is not set`.
+   */
   #unfinishedWith: InitialVote | undefined;
+  /**
+   * The vote of this server. In a round:
+   * - `proposal.electionEpoch = round`
+   * - `proposal.leader = self => proposal <= ownVote`, in the order of {@link beats}
+   */
   #proposal: Vote = { leader: nobody, zxid: longMin, electionEpoch: 0, peerEpoch: longMin };
   /**
    * The votes of this round. A server that is not a candidate has no round of its own, so it keeps each
    * voter's latest vote, from any round.
+   * - In a round, `received[self] = proposal`, unless this server observes or abstains.
+   * - At a candidate, `vote.electionEpoch = round` for each vote, and `vote <= proposal` if it is LOOKING.
    */
   #received: Tally = new Map();
-  /** Votes of servers that have a leader, from any round, since this server started to look. */
+  /**
+   * Votes of servers that have a leader, from any round, since this server started to look.
+   * `settled.keys ⊆ voters`.
+   */
   #settled: Tally = new Map();
   /**
    * Voters that abstain, in this round and all later ones. The election does not wait for them: they vote
    * only after other servers have voted, if at all. They are sent the result.
+   * `abstaining has voter => received has no LOOKING vote of voter`.
    */
   #abstaining = new Set<ServerId>();
 
@@ -88,9 +115,14 @@ export class Election {
 
   /** How many times the vote was resent in this round. */
   #repeats = 0;
+  /** `notifyAtMs < Infinity <=> initial is set`. */
   #notifyAtMs = Infinity;
-  /** When a quorum first agreed with the proposal. */
+  /**
+   * When a quorum first agreed with the proposal.
+   * `agreedSinceMs is set <=> !abstains, and a quorum in received agrees with proposal`.
+   */
   #agreedSinceMs: number | undefined;
+  /** `agreedSinceMs <= decideAtMs`; Infinity without `agreedSinceMs`. */
   #decideAtMs = Infinity;
   /** When this server last started a new round because its candidate voted for a server that it refuses. */
   #withdrewAtMs = -Infinity;
@@ -110,6 +142,11 @@ export class Election {
   /** The logical clock: the round that this server takes or took part in. */
   get round(): number {
     return this.#round;
+  }
+
+  /** This server's own data while it takes part in a round, else undefined. */
+  get initialVote(): InitialVote | undefined {
+    return this.#initial;
   }
 
   /** The result of the last election; undefined before the first. */
@@ -610,6 +647,59 @@ export class Election {
   /** The voters except this server. */
   #peers(): ServerId[] {
     return [...this.#voters].filter((sid) => sid !== this.#membership.self);
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(): void {
+    const { self, quorums, selfObserves } = this.#membership;
+    const [initial, proposal, received] = [this.#initial, this.#proposal, this.#received];
+    for (const { voters } of quorums) {
+      for (const voter of voters) assert(this.#voters.has(voter), "each voter of a quorum is cached");
+    }
+    for (const voter of this.#voters) assert(votesInAny(quorums, voter), "each cached voter is in a quorum");
+    this.#links.checkInvariants(this.#voters);
+    if (this.#state !== "LOOKING") {
+      assert(this.#elected !== undefined && initial === undefined, "a server with a leader is in no round");
+      assert((this.#state === "LEADING") === (this.#elected.vote.leader === self), "only the winner leads");
+    }
+    assert(
+      this.#unfinishedWith === undefined || (this.#unfinishedWith === this.#decidedWith && !initial),
+      "only the round of the last result can be unfinished",
+    );
+    assert((this.#notifyAtMs < Infinity) === (initial !== undefined), "a vote is repeated during its round");
+    assert((this.#agreedSinceMs ?? Infinity) <= this.#decideAtMs, "a decision follows an agreement");
+    if (initial === undefined) {
+      assert(
+        received.size + this.#settled.size + this.#abstaining.size === 0 && this.#agreedSinceMs === undefined,
+        "no vote outlasts its election",
+      );
+      return;
+    }
+    const weightOf = (sid: ServerId) => this.#membership.weightOf(sid);
+    const [own, cast] = [received.get(self), this.#proposalToReceivedVote()];
+    assert(!this.#observes || selfObserves, "only an observer stays out of an election");
+    assert(!this.#abstains || !initial.isCandidate, "a candidate does not abstain");
+    assert(proposal.electionEpoch === this.#round, "the proposal belongs to the current round");
+    assert(
+      proposal.leader !== self || !beats(proposal, this.#ownVote(), weightOf),
+      "a server does not propose itself with txns that it lacks",
+    );
+    assert(
+      this.#observes || this.#abstains ? own === undefined : own !== undefined && sameVote(own, cast),
+      "a server counts its own vote exactly if it has cast one",
+    );
+    for (const [voter, vote] of received) {
+      const isLooking = vote.state === "LOOKING";
+      assert(!isLooking || !this.#abstaining.has(voter), "a voter does not both vote and abstain");
+      if (!initial.isCandidate) continue;
+      assert(vote.electionEpoch === this.#round, "a candidate counts only votes of its round");
+      assert(!isLooking || !beats(vote, proposal, weightOf), "a candidate adopts the best vote");
+    }
+    for (const sid of this.#settled.keys()) assert(this.#voters.has(sid), "only voters confirm a leader");
+    assert(
+      (this.#agreedSinceMs !== undefined) === (!this.#abstains && isQuorum(received, cast, quorums)),
+      "an agreement is recorded exactly while a quorum agrees",
+    );
   }
 }
 

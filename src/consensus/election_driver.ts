@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import type { Notification, PeerState } from "../protocol/notification.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { type ServerId, votesInAny } from "../quorum/quorum.ts";
@@ -39,21 +40,35 @@ export interface ElectionDriverTimes extends ElectionTimes {
  * count on to the election.
  */
 export class ElectionDriver {
-  /** Why this server won its election. Set until that leadership ends. */
+  /**
+   * Why this server won its election. Set until that leadership ends.
+   * `victory is set => election.state = LEADING`.
+   */
   victory: ElectionResult | undefined;
   readonly #host: ElectionDriverHost;
   readonly #election: Election;
   readonly #received = new ReceivedVotes();
   readonly #times: ElectionDriverTimes;
   #membership: ElectionMembership;
-  /** "between": the role has ended or is about to, and {@link look} follows. Votes are kept until then. */
+  /**
+   * "between": the role has ended or is about to, and {@link look} follows. Votes are kept until then.
+   * `phase = looking <=> the election is in a round`, and `phase = settled => election.state != LOOKING`.
+   */
   #phase: "between" | "looking" | "settled" = "between";
   #progress: Progress = noProgress;
-  /** This server's initial vote. Set until a leader is established. */
+  /**
+   * This server's initial vote. Set until a leader is established.
+   * While looking, `own` and `election.initialVote` agree in `isCandidate` and `zxid`.
+   */
   #own: OwnVote | undefined;
-  /** How the election has counted each voter's current vote. No entry means not counted yet. */
+  /**
+   * How the election has counted each voter's current vote. No entry means not counted yet.
+   * `counted.size <= received.heard.size`.
+   */
   readonly #counted = new Map<ServerId, "abstention" | "vote">();
+  /** When a wait of `eligibility.ts` ends. `phase != looking => dueMs = Infinity`. */
   #dueMs = Infinity;
+  /** While looking, `startEndsMs < Infinity` and `idleSinceMs < Infinity`. */
   #startEndsMs = Infinity;
   #idleSinceMs = Infinity;
 
@@ -285,5 +300,22 @@ export class ElectionDriver {
       idleSinceMs: this.#idleSinceMs,
       initLimitMs: this.#times.initLimitMs,
     };
+  }
+
+  /** Checks the formulas beside the fields, also those of the election. Only tests call it. */
+  checkInvariants(): void {
+    this.#election.checkInvariants();
+    this.#received.checkInvariants();
+    const { state, initialVote } = this.#election;
+    assert(this.victory === undefined || state === "LEADING", "a victory ends with its leadership");
+    assert((this.#phase === "looking") === (initialVote !== undefined), "the driver looks during a round");
+    assert(this.#phase !== "settled" || state !== "LOOKING", "a settled driver has a leader");
+    assert(this.#counted.size <= this.#received.heard.size, "only received votes are counted");
+    if (initialVote === undefined) return assert(this.#dueMs === Infinity, "a wait ends with its election");
+    assert(
+      this.#own?.isCandidate === initialVote.isCandidate && this.#own.zxid === initialVote.zxid,
+      "the election runs with the vote that the rules of eligibility allow",
+    );
+    assert(this.#startEndsMs < Infinity && this.#idleSinceMs < Infinity, "the waits of a search have begun");
   }
 }

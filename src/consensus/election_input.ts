@@ -2,6 +2,7 @@
  * The input of `eligibility.ts`: this server's own data, and the latest vote that it has received from each
  * other member.
  */
+import { assert } from "../base/assert.ts";
 import { timeouts } from "../base/timeouts.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification, PeerState } from "../protocol/notification.ts";
@@ -77,7 +78,10 @@ export interface Elsewhere {
 
 /** Stores the votes received from other members. It makes no decisions. */
 export class ReceivedVotes {
-  /** Bound: one entry for each member. */
+  /**
+   * Bound: one entry for each member.
+   * In each entry, `isCurrent => isLinked`, `changedMs <= atMs` and `castMs <= atMs`.
+   */
   readonly heard = new Map<ServerId, Heard>();
   elsewhere: Elsewhere | null = null;
 
@@ -133,6 +137,14 @@ export class ReceivedVotes {
   #updateLastVote(server: ServerId, changes: Partial<Heard>): void {
     const heard = this.heard.get(server);
     if (heard !== undefined) this.heard.set(server, { ...heard, ...changes });
+  }
+
+  /** Checks the formulas beside the field. Only tests call it. */
+  checkInvariants(): void {
+    for (const { isCurrent, isLinked, changedMs, castMs, atMs } of this.heard.values()) {
+      assert(!isCurrent || isLinked, "a vote is current only while its connection lasts");
+      assert(changedMs <= atMs && castMs <= atMs, "a vote is cast before it is repeated");
+    }
   }
 }
 

@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { epochMax } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 
@@ -20,10 +21,17 @@ export class EpochChoice {
   readonly voters = new Set<ServerId>();
   /** Voters whose accepted epoch is too high for this leader to choose a higher one. */
   readonly votersAhead = new Set<ServerId>();
+  /** `epoch <= max`, unless no epoch is left. */
   #epoch: number;
-  /** The newest epoch that this server has accepted itself. */
+  /**
+   * The newest epoch that this server has accepted itself.
+   * `accepted < epoch` until {@link accept}, and `accepted = epoch` from then on.
+   */
   #accepted: number;
-  /** The highest epoch that any of {@link votersAhead} has accepted. */
+  /**
+   * The highest epoch that any of {@link votersAhead} has accepted.
+   * `votersAhead is not empty <=> newestAhead >= max`.
+   */
   #newestAhead = 0;
   readonly #max: number;
 
@@ -68,5 +76,15 @@ export class EpochChoice {
   epochToAcceptFor(epoch: number): number | undefined {
     const next = Math.min(epoch, this.#accepted + epochJumpMax);
     return next > this.#accepted ? next : undefined;
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(isChosen: boolean): void {
+    assert(
+      isChosen ? this.#accepted === this.#epoch : this.#accepted < this.#epoch,
+      "a new epoch is above the accepted one, and final once it is accepted",
+    );
+    assert(this.#epoch <= this.#max || this.#accepted >= epochMax, "an epoch rises by a limited step");
+    assert((this.votersAhead.size > 0) === (this.#newestAhead >= this.#max), "voters ahead are out of reach");
   }
 }

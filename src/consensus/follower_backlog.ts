@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { AckWindow, queuedMs } from "../base/ack_window.ts";
 import { Deque } from "../base/deque.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -31,13 +32,17 @@ export const stoppedMs = 500;
  */
 export class FollowerBacklog {
   readonly #window = new AckWindow();
-  /** Bytes proposed since the connection began. */
+  /** Bytes proposed since the connection began. `window.inFlight <= sent`. */
   #sent = 0;
   #newest: Zxid = 0;
-  /** Samples of {@link #newest} and {@link #sent}, oldest first. */
+  /**
+   * Samples of {@link #newest} and {@link #sent}, oldest first.
+   * `sent - window.inFlight < oldest.sent`, and `newest sample.sent = sampled`.
+   */
   readonly #samples = new Deque<{ readonly zxid: Zxid; readonly sent: number }>();
+  /** `sampled <= sent < sampled + sampleBytes`. */
   #sampled = 0;
-  /** Bytes in flight that are exempt from back-pressure: `excused <= window.inFlight`. */
+  /** Bytes in flight that are exempt from back-pressure: `0 <= excused <= window.inFlight`. */
   #excused = 0;
   #excusedMs = -Infinity;
 
@@ -80,5 +85,16 @@ export class FollowerBacklog {
     this.#excusedMs = nowMs;
     this.#excused = Math.min(2 * this.#excused + limit, inFlight);
     return inFlight - this.#excused >= limit;
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(): void {
+    const [{ inFlight }, samples, sent] = [this.#window, this.#samples, this.#sent];
+    assert(0 <= this.#excused && this.#excused <= inFlight, "only bytes in flight are excused");
+    assert(inFlight <= sent, "only bytes that were sent are in flight");
+    assert(this.#sampled <= sent && sent < this.#sampled + sampleBytes, "no sample is overdue");
+    if (samples.length === 0) return;
+    assert(sent - inFlight < samples.peek()!.sent, "an ack removes the samples that it covers");
+    assert(samples.at(samples.length - 1)!.sent === this.#sampled, "samples are removed oldest first");
   }
 }

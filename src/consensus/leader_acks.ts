@@ -11,13 +11,17 @@
  * _told_ is the newest LEADERACK that it was sent. Until the leader has caught up, it must neither answer a
  * sync nor synchronize that follower. docs/internals/replication.md, "One round trip", lists the rules.
  */
+import { assert } from "../base/assert.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
 import type { LearnerProgress } from "./learner_progress.ts";
 
 export class LeaderAcks {
-  /** No follower has committed a later txn by itself. */
+  /**
+   * No follower has committed a later txn by itself.
+   * `highestTold = max(-1, ...told.values)`. Cached, since each sync needs it.
+   */
   highestTold: Zxid = -1;
   readonly #effects: Pick<LeaderProtocolEffects, "sendLeaderAck">;
   /**
@@ -44,5 +48,12 @@ export class LeaderAcks {
   /** @returns The newest txn that a returning learner may have committed by itself; -1 for none. */
   findOwnCommit({ serverId, durableZxid }: LearnerProgress): Zxid {
     return Math.min(this.#told.get(serverId) ?? -1, durableZxid ?? Infinity);
+  }
+
+  /** Checks the formula beside the field. Only tests call it. */
+  checkInvariants(): void {
+    let highest = -1;
+    for (const zxid of this.#told.values()) highest = Math.max(highest, zxid);
+    assert(this.highestTold === highest, "no follower was told of a txn after highestTold");
   }
 }

@@ -14,6 +14,21 @@ import { QuorumCheck } from "./quorum_check.ts";
 
 export type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
 
+type Phase = "epoch" | "history" | "newLeader" | "broadcast";
+
+/** For each phase of a learner: the phases in which its leader can be. */
+const leaderPhases: Readonly<Record<LearnerProgress["phase"], readonly Phase[]>> = {
+  hello: ["epoch", "history", "newLeader", "broadcast"],
+  waitEpoch: ["epoch", "history"],
+  ackEpoch: ["history", "newLeader", "broadcast"],
+  waitReplace: ["broadcast"],
+  waitSync: ["history"],
+  queued: ["newLeader", "broadcast"],
+  syncing: ["newLeader", "broadcast"],
+  synced: ["newLeader"],
+  broadcast: ["broadcast"],
+};
+
 /**
  * The leader's side of ZAB, from winning the election to stepping down. The leader chooses the new epoch,
  * synchronizes the learners, and checks that a quorum still follows (Leader.lead, LearnerHandler.run).
@@ -46,21 +61,36 @@ export class LeaderProtocol {
   /**
    * The followers that each form a quorum together with the leader. Cached, since each fsync and sync needs
    * them.
+   * `sufficient = the followers f with isQuorum({ f })`; empty once `isOver`.
    */
   #sufficient: readonly LearnerProgress[] = [];
   /** Chooses the new epoch while the leader waits for learners to connect (W1). */
   readonly #choice: EpochChoice;
-  /** The voters that have acked the epoch (W2) and NEWLEADER (W3). */
+  /**
+   * The voters that have acked the epoch (W2) and NEWLEADER (W3).
+   * `accepted` is empty before W2, and `synced` before W3.
+   */
   readonly #accepted = new Set<ServerId>();
   readonly #synced = new Set<ServerId>();
   #quorums: readonly Quorum[];
   #configVersion: Zxid;
-  #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
-  /** The leader counts itself in W2 and W3 only once its epoch file is written. */
+  /**
+   * W1, W2, W3, and serving. A wait ends as soon as it can. So unless `isWriting`:
+   * - `phase = epoch => !isQuorum(choice.voters)`
+   * - `phase = history => !mayBeginEpochWith(accepted)`
+   * - `phase = newLeader => mayBeginEpochWith(accepted) && !isQuorum(synced)`
+   * {@link leaderPhases} relates this phase to the phase of each learner.
+   */
+  #phase: Phase = "epoch";
+  /**
+   * The leader counts itself in W2 and W3 only once its epoch file is written.
+   * `isWriting => phase is history or newLeader`.
+   */
   #isWriting = false;
   /**
    * The epoch is sent only after its temporary file is written, so that a leader with a full disk does not
    * use up an epoch.
+   * `isEpochStaged => phase != epoch`. A learner is in `waitEpoch` only before that, and past it only after.
    */
   #isEpochStaged = false;
   /** Deadline of the current step. In broadcast: when the quorum is checked next. */
@@ -71,6 +101,7 @@ export class LeaderProtocol {
   #ownZxidMs = 0;
   /** When each disconnected follower was last heard from. At most one entry per voter. */
   readonly #leftMs = new Map<ServerId, number>();
+  /** `isOver <=> deadlineMs = Infinity`. */
   #isOver = false;
 
   constructor(options: LeaderProtocolOptions, effects: LeaderProtocolEffects) {
@@ -660,6 +691,43 @@ export class LeaderProtocol {
     this.#dueMs = Infinity;
     this.#pingMs = Infinity;
     this.#effects.stepDown(reason);
+  }
+
+  /** Checks the formulas beside the fields, also those of its parts. Only tests call it. */
+  checkInvariants(): void {
+    const phase = this.#phase;
+    this.check.checkInvariants();
+    this.#choice.checkInvariants(phase !== "epoch");
+    this.#acks.checkInvariants();
+    assert(this.#isOver === (this.deadlineMs === Infinity), "a leader has a timer until it steps down");
+    if (this.#isOver) return assert(this.#sufficient.length === 0, "a former leader has no quorum");
+    this.#learners.checkInvariants();
+    assert(
+      !this.#isWriting || phase === "history" || phase === "newLeader",
+      "epochs are written in W2 and W3",
+    );
+    if (phase === "epoch") {
+      assert(!this.#isEpochStaged && this.#accepted.size === 0, "an epoch is chosen before it is accepted");
+      assert(!this.#isQuorum(this.#choice.voters), "W1 ends once a quorum has connected");
+    } else if (phase === "history") {
+      assert(this.#synced.size === 0, "nobody is synchronized before W3");
+      assert(this.#isWriting || !this.#mayBeginEpochWith(this.#accepted), "W2 ends once a quorum has acked");
+    } else if (phase === "newLeader") {
+      assert(this.#mayBeginEpochWith(this.#accepted), "W3 begins after a quorum has accepted the epoch");
+      assert(this.#isWriting || !this.#isQuorum(this.#synced), "W3 ends once a quorum is synchronized");
+    }
+    let sufficient = 0;
+    for (const learner of this.#learners.all()) {
+      assert(leaderPhases[learner.phase].includes(phase), "a learner's phase fits the phase of its leader");
+      assert(
+        learner.phase === "hello" || (learner.phase !== "waitEpoch") === this.#isEpochStaged,
+        "learners are sent the epoch exactly when it is staged",
+      );
+      if (learner.phase !== "broadcast" || !this.#isVoter(learner)) continue;
+      if (!this.#isQuorum(new Set([learner.serverId]))) continue;
+      assert(this.#sufficient[sufficient++] === learner, "each sufficient follower is cached");
+    }
+    assert(sufficient === this.#sufficient.length, "each cached follower is sufficient");
   }
 }
 

@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { limits } from "../base/limits.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { LearnerProgress, LinkId } from "./learner_progress.ts";
@@ -15,6 +16,10 @@ import type { LeaderProtocolOptions } from "./leader_protocol_host.ts";
 export class LearnerConnections {
   readonly #options: LeaderProtocolOptions;
   readonly #votes: (learner: LearnerProgress) => boolean;
+  /**
+   * For each server id, `active <= 1` and `waiting <= active`. Waiting connections are in `waitReplace`, and
+   * active connections are in a later phase.
+   */
   readonly #learners = new Map<LinkId, LearnerProgress>();
   /** When the next non-member may be synchronized. */
   #nonMemberFromMs = -Infinity;
@@ -90,5 +95,22 @@ export class LearnerConnections {
     if (nowMs < this.#nonMemberFromMs || nonMembers >= limits.nonMemberSyncsMax) return false;
     this.#nonMemberFromMs = nowMs + this.#options.tickMs / 2;
     return true;
+  }
+
+  /** Checks the formulas beside the field, and those of each learner. Only tests call it. */
+  checkInvariants(): void {
+    const all = this.all();
+    for (const learner of all) {
+      learner.checkInvariants();
+      if (learner.isIntroducing || learner.serverId < 0) continue;
+      let [active, waiting] = [0, 0];
+      for (const other of all) {
+        if (other.serverId !== learner.serverId || other.isIntroducing) continue;
+        if (other.phase === "waitReplace") waiting++;
+        else active++;
+      }
+      assert(active <= 1, "a server has one active connection");
+      assert(waiting <= active, "one connection at most waits, and only to replace an active one");
+    }
   }
 }

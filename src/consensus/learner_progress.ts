@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { timeouts } from "../base/timeouts.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
@@ -64,22 +65,35 @@ export class LearnerProgress {
   heartbeatTimeoutMs = Infinity;
   /** The learner counts for the quorum until this time, monotonic ms (Leader.lead, tickOfNextAckDeadline). */
   deadlineMs: number;
-  /** PINGs sent since the learner became up to date. It answers each one, in order. */
+  /**
+   * PINGs sent since the learner became up to date. It answers each one, in order.
+   * `pingsAnswered <= pingsSent`, and `phase != broadcast => pingsSent = 0`.
+   */
   #pingsSent = 0;
   #pingsAnswered = 0;
-  /** The answer to this PING, or a later one, proves that the learner still follows. */
+  /**
+   * The answer to this PING, or a later one, proves that the learner still follows.
+   * `decisivePing <= pingsSent + 1`.
+   */
   #decisivePing = 1;
   /**
    * The learner has not yet acked the proposals from `#awaited` to `#newest` (SyncLimitCheck). `#awaited` is
    * 0 if no ack is outstanding.
+   * `awaited <= newest`, and `phase != broadcast => newest = 0`.
    */
   #awaited: Zxid = 0;
   #newest: Zxid = 0;
   /** When the learner last made progress, or began to owe an ack. */
   #progressMs = 0;
-  /** Like `#progressMs`, but not moved forward for time in which the learner is excused. */
+  /**
+   * Like `#progressMs`, but not moved forward for time in which the learner is excused.
+   * `activeMs <= progressMs`.
+   */
   #activeMs = -Infinity;
-  /** The one proposal that is being timed until its ack; 0 if there is none. */
+  /**
+   * The one proposal that is being timed until its ack; 0 if there is none.
+   * `timed != 0 => 0 < awaited <= timed <= newest`.
+   */
   #timed: Zxid = 0;
   #timedSinceMs = 0;
   #lastAckMs = 0;
@@ -193,5 +207,22 @@ export class LearnerProgress {
   /** @returns How long the learner has owed an ack without any progress, in ms. */
   ackLagMs(nowMs: number): number {
     return this.#awaited === 0 ? 0 : nowMs - this.#progressMs;
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(): void {
+    this.#backlog.checkInvariants();
+    assert(this.#pingsAnswered <= this.#pingsSent, "only PINGs that were sent are answered");
+    assert(this.#decisivePing <= this.#pingsSent + 1, "the next PING can confirm a learner");
+    assert(
+      this.phase === "broadcast" || (this.#pingsSent === 0 && this.#newest === 0),
+      "a learner owes answers only once it is up to date",
+    );
+    assert(this.#awaited <= this.#newest, "only acks of proposals are awaited");
+    assert(this.#activeMs <= this.#progressMs, "an excuse never adds to a learner's lag");
+    assert(
+      this.#timed === 0 || (0 < this.#awaited && this.#awaited <= this.#timed && this.#timed <= this.#newest),
+      "the timed proposal awaits its ack",
+    );
   }
 }

@@ -172,29 +172,42 @@ export class LearnerProtocol {
   readonly #sync: LearnerSyncEffects;
   #phase: "info" | "sync" | "snapshot" | "catchUp" | "upToDate" | "broadcast" | "over" = "info";
   #epoch = 0;
+  /** After LEADERINFO, `acceptedEpoch <= epoch` at a follower. `isSynced => acceptedEpoch >= epoch`. */
   #acceptedEpoch: number;
   #leader: ToldData = { data: undefined, replaces: false };
-  /** True if txns are applied without being logged, because the log restarts after the received snapshot. */
+  /**
+   * True if txns are applied without being logged, because the log restarts after the received snapshot.
+   * `phase = snapshot => isUnlogged`, and `isUnlogged => phase is snapshot or catchUp, and committed = 0`.
+   */
   #isUnlogged = false;
   /**
    * Proposals up to this zxid may be duplicates: a fuzzy snapshot already contains some of the txns that
    * follow it.
    */
   #repeatsUpTo: Zxid = -1;
+  /** `lastProposed = the last zxid of proposed or of outstanding`, unless both are empty. */
   #lastProposed: Zxid;
   /**
    * Proposals of the synchronization that are not logged yet. The first `#committed` of them are committed.
+   * `committed <= proposed.length`, and `proposed is not empty => phase is catchUp or upToDate`.
    */
   #proposed: LoggedEntry[] = [];
   #committed = 0;
-  /** In broadcast: zxids of the proposals without a COMMIT, oldest first. */
+  /**
+   * In broadcast: zxids of the proposals without a COMMIT, oldest first.
+   * Empty in other phases, and at an observer.
+   */
   readonly #outstanding = new Deque<Zxid>(1024);
   /**
    * Number of the oldest `#outstanding` proposals that this server has committed by itself: see
    * leader_acks.ts.
+   * `ownCommits = the number of outstanding zxids <= min(durable, leaderDurable)`.
    */
   #ownCommits = 0;
-  /** The newest durable zxid on this server, and on the leader according to its last LEADERACK. */
+  /**
+   * The newest durable zxid on this server, and on the leader according to its last LEADERACK.
+   * `leaderDurable <= lastProposed`.
+   */
   #durable: Zxid = -1;
   #leaderDurable: Zxid = -1;
 
@@ -451,8 +464,9 @@ export class LearnerProtocol {
         this.#ackNewLeader();
       });
     }
-    if (this.#committed > 0) this.#sync.logAndApply(this.#proposed.splice(0, this.#committed));
+    const committed = this.#proposed.splice(0, this.#committed);
     this.#committed = 0;
+    if (committed.length > 0) this.#sync.logAndApply(committed);
     this.#ackNewLeader();
   }
 
@@ -468,6 +482,7 @@ export class LearnerProtocol {
     this.#phase = "broadcast";
     const proposed = this.#proposed.splice(0);
     const committed = this.#committed;
+    this.#committed = 0;
     this.#effects.serve(this.#epoch, proposed[committed - 1]?.zxid ?? 0);
     this.#sync.sendAck(makeZxid(this.#epoch, 0));
     for (const [index, entry] of proposed.entries()) {
@@ -616,6 +631,43 @@ export class LearnerProtocol {
   #leave(reason: string, cause: LeaveCause = "violation"): void {
     this.#phase = "over";
     this.#effects.leave(reason, cause);
+  }
+
+  /** Checks the formulas beside the fields. They hold until the learner leaves. Only tests call it. */
+  checkInvariants(): void {
+    const [phase, proposed, outstanding] = [this.#phase, this.#proposed, this.#outstanding];
+    const { isObserver } = this.#options;
+    if (phase === "over") return;
+    assert(
+      phase === "info" || isObserver || this.#acceptedEpoch <= this.#epoch,
+      "no older epoch is followed",
+    );
+    assert(!this.isSynced || this.#acceptedEpoch >= this.#epoch, "an epoch is accepted before it begins");
+    assert(
+      this.#isUnlogged ? phase === "snapshot" || phase === "catchUp" : phase !== "snapshot",
+      "txns are unlogged from a snapshot until NEWLEADER",
+    );
+    assert(
+      this.#committed <= (this.#isUnlogged ? 0 : proposed.length),
+      "committed txns wait only for the log",
+    );
+    assert(
+      proposed.length === 0 || phase === "catchUp" || phase === "upToDate",
+      "proposals are held back only during synchronization",
+    );
+    assert(
+      outstanding.length === 0 || (phase === "broadcast" && !isObserver),
+      "only a follower that serves awaits commits",
+    );
+    const newest = outstanding.length > 0 ? outstanding.at(outstanding.length - 1) : proposed.at(-1)?.zxid;
+    assert(newest === undefined || newest === this.#lastProposed, "the newest proposal is queued last");
+    assert(this.#leaderDurable <= this.#lastProposed, "a leader acks only its proposals");
+    const [own, upTo] = [this.#ownCommits, Math.min(this.#durable, this.#leaderDurable)];
+    assert(
+      own === 0 || (own <= outstanding.length && outstanding.at(own - 1)! <= upTo),
+      "a follower commits by itself only what is on both disks",
+    );
+    assert(own === outstanding.length || outstanding.at(own)! > upTo, "what is on both disks is committed");
   }
 }
 

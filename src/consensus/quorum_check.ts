@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { limits } from "../base/limits.ts";
 import type { LearnerProgress } from "./learner_progress.ts";
 
@@ -26,8 +27,12 @@ export class QuorumCheck {
   readonly #host: QuorumCheckHost;
   #round = 0;
   #isRunning = false;
+  /** `nextAnswers is not empty => isNextWanted => isRunning`. */
   #isNextWanted = false;
-  /** Callbacks that wait for the running round, and for the next. Dropped when the leader steps down. */
+  /**
+   * Callbacks that wait for the running round, and for the next. Dropped when the leader steps down.
+   * `answers is not empty => isRunning`.
+   */
   #answers: (() => void)[] = [];
   readonly #nextAnswers: (() => void)[] = [];
 
@@ -99,5 +104,12 @@ export class QuorumCheck {
     for (const answer of this.#answers.splice(0)) answer();
     this.#host.confirmed(round);
     if (this.#isNextWanted) this.start();
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(): void {
+    assert(this.#answers.length === 0 || this.#isRunning, "the end of a round runs its answers");
+    assert(this.#nextAnswers.length === 0 || this.#isNextWanted, "an answer that waits will get its round");
+    assert(!this.#isNextWanted || this.#isRunning, "the next round starts when the running one ends");
   }
 }

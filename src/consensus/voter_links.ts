@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { timeouts } from "../base/timeouts.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 
@@ -9,7 +10,7 @@ import type { ServerId } from "../quorum/quorum.ts";
 export class VoterLinks {
   /**
    * Connection state by server; no entry until the first connection attempt ends. Holds only voters and
-   * connected servers.
+   * connected servers: `links[server] = down => voters has server`.
    */
   readonly #links = new Map<ServerId, "up" | "down">();
   /** A leader that fell silent, until it is heard again. Connections to a frozen process stay up. */
@@ -48,5 +49,12 @@ export class VoterLinks {
       else if (link === "up" && !hasVoted(voter)) return timeouts.election.finalizeMs;
     }
     return waitMs;
+  }
+
+  /** Checks the formula beside the field. Only tests call it. */
+  checkInvariants(voters: ReadonlySet<ServerId>): void {
+    for (const [server, link] of this.#links) {
+      assert(link === "up" || voters.has(server), "only voters are remembered as unreachable");
+    }
   }
 }

@@ -112,4 +112,8 @@ export class EnsembleServer implements RunningServer {
     this.#failed.resolve(error);
     if (this.#endStop !== null) this.#core.world.clock.endOfTurn(this.#endStop);
   }
+
+  checkInvariants(): void {
+    this.#replica.checkInvariants();
+  }
 }

@@ -120,4 +120,6 @@ export interface RunningServer {
   readonly isWritingStartSnapshot: boolean;
   /** Disconnects all clients, fsyncs the log, and closes ports and files. */
   stop(): Promise<void>;
+  /** Checks the invariants of consensus, sessions and leases. Only tests call it, between two events. */
+  checkInvariants(): void;
 }

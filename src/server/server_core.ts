@@ -299,6 +299,15 @@ export class ServerCore {
     this.hub.stop();
     return new Promise((resolve) => this.database.abandon(resolve));
   }
+
+  /** See `RunningServer.checkInvariants`. */
+  checkInvariants(): void {
+    const { clients, leases } = this.hub;
+    clients.global.checkInvariants();
+    clients.local.checkInvariants();
+    leases.checkInvariants();
+    this.database.committedLog.checkInvariants();
+  }
 }
 
 function recordStart(recovered: Recovered, metrics: ServerMetrics, logger: Logger): void {

@@ -180,4 +180,10 @@ export class StandaloneServer implements RunningServer {
       throw new RestoreError(`the server could not start again: ${(error as Error).message}`);
     }
   }
+
+  checkInvariants(): void {
+    this.#core.checkInvariants();
+    const { role } = this.#core.hub;
+    if (role instanceof LeaderRole) role.checkInvariants();
+  }
 }

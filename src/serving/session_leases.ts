@@ -33,6 +33,7 @@
  * Renewals are regular, and a lease reaches beyond its client's next ping. So no request waits for one while
  * the leader can be reached.
  */
+import { assert } from "../base/assert.ts";
 import type { ServerMode } from "../admin/status_view.ts";
 import type { Timer } from "../base/clock.ts";
 import type { SessionId } from "../protocol/session_id.ts";
@@ -79,16 +80,25 @@ type SessionLeasesHost = Pick<ClientHub, "connections" | "leads" | "role" | "tur
 export class SessionLeases {
   readonly #options: ClientHubOptions;
   readonly #host: SessionLeasesHost;
-  /** Connections with output and without a lease. */
+  /** Connections with output and without a lease. `waiting ⊆ host.connections`. */
   readonly #waiting = new Set<Connection>();
-  /** The time called `followed` in the lease rule above. */
+  /**
+   * The time called `followed` in the lease rule above.
+   * Infinity at a standalone server. `connection.leaseUntilMs <= now + 0.3 T` for each session.
+   */
   #followedMs = -Infinity;
-  /** When the newest renewal began; null once it is answered. */
+  /** When the newest renewal began; null once it is answered. `followedMs <= askedMs`. */
   #askedMs: number | null = null;
   #isRenewalQueued = false;
-  /** Time between two regular renewals, ms; Infinity while none is planned. */
+  /**
+   * Time between two regular renewals, ms; Infinity while none is planned.
+   * `intervalMs <= T / renewalsPerTimeout` for each connected global session, unless standalone.
+   */
   #intervalMs = Infinity;
-  /** When the next regular renewal begins; Infinity while none is planned. */
+  /**
+   * When the next regular renewal begins; Infinity while none is planned.
+   * `dueMs < Infinity <=> intervalMs < Infinity`, and `dueMs <= now + intervalMs`.
+   */
   #dueMs = Infinity;
   #timer: Timer | null = null;
   /** Number of consecutive regular renewals that found connections waiting for a lease. */
@@ -272,5 +282,26 @@ export class SessionLeases {
       "Replies are delayed until the leader and a quorum confirm the clients' sessions. Check the leader and the network between the servers, or use longer session timeouts",
       { clients: this.#waiting.size },
     );
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    assert(this.#askedMs === null || this.#followedMs <= this.#askedMs, "the open renewal is the newest");
+    assert((this.#dueMs < Infinity) === (this.#intervalMs < Infinity), "a planned renewal has a time");
+    assert(this.#dueMs <= nowMs + this.#intervalMs, "the next renewal begins within one interval");
+    let waiting = 0;
+    for (const connection of this.#host.connections.all()) {
+      if (this.#waiting.has(connection)) waiting++;
+      if (!connection.isConnected) continue;
+      const session = connection.session!;
+      assert(connection.leaseUntilMs <= computeLeaseEnd(session, nowMs), "no lease begins in the future");
+      assert(
+        this.#lastFollowedMs(session) === Infinity ||
+          this.#intervalMs <= session.timeoutMs / renewalsPerTimeout,
+        "renewals are planned often enough for each session",
+      );
+    }
+    assert(waiting === this.#waiting.size, "only open connections wait for a lease");
   }
 }

@@ -75,11 +75,19 @@ export interface SessionBucket {
  */
 export class SessionTracker {
   readonly #tickMs: number;
-  /** Sessions by the low half of their id: a number is several times faster as a key than a bigint. */
+  /**
+   * Sessions by the low half of their id: a number is several times faster as a key than a bigint.
+   * `!session.closing => session.bucket != null`, so each open session can expire.
+   */
   readonly #byLow = new Map<number, Session>();
-  /** Buckets by time. No bucket is empty. */
+  /**
+   * Buckets by time. No bucket is empty.
+   * The list of a bucket has exactly the known sessions with `session.bucket = bucket`.
+   */
   readonly #buckets = new Map<number, SessionBucket>();
+  /** `earliestMs = min(buckets.keys)`. */
   #earliestMs = Infinity;
+  /** `size = the number of sessions in byLow`. */
   #size = 0;
 
   /** @param tickMs Sessions expire at multiples of this (`tickTime`). */
@@ -256,5 +264,33 @@ export class SessionTracker {
     let earliestMs = Infinity;
     for (const timeMs of this.#buckets.keys()) if (timeMs < earliestMs) earliestMs = timeMs;
     this.#earliestMs = earliestMs;
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(): void {
+    let [count, unlisted, earliestMs] = [0, 0, Infinity];
+    for (const head of this.#byLow.values()) {
+      for (let session: Session | null = head; session !== null; session = session.sameLow) {
+        count++;
+        if (session.bucket === null) assert(session.closing, "each open session is in a bucket");
+        else {
+          unlisted++;
+          assert(session.bucket.timeMs <= this.deadlineOf(session), "a session is checked by its deadline");
+        }
+      }
+    }
+    assert(count === this.#size, "the size counts the sessions");
+    for (const bucket of this.#buckets.values()) {
+      assert(bucket.first !== null, "no bucket is empty");
+      earliestMs = Math.min(earliestMs, bucket.timeMs);
+      let before: Session | null = null;
+      for (let session: Session | null = bucket.first; session !== null; session = session.after) {
+        assert(session.bucket === bucket && session.before === before, "a bucket's list is linked both ways");
+        before = session;
+        unlisted--;
+      }
+    }
+    assert(unlisted === 0, "the buckets list exactly the known sessions that can expire");
+    assert(earliestMs === this.#earliestMs, "the earliest bucket is checked first");
   }
 }

@@ -261,6 +261,12 @@ export class WorkerServer implements LearnerPeerHost, FollowerMembership, WordRe
       if (this.#role === null || this.#stopped) this.#core.ports.close();
     }, (error: Error) => this.onFatal(error));
   }
+
+  /** See `RunningServer.checkInvariants`. */
+  checkInvariants(): void {
+    this.#core.checkInvariants();
+    this.#main?.checkInvariants();
+  }
 }
 
 /** Follows the main process as a learner, and also handles the worker-only packets of worker_packet.ts. */

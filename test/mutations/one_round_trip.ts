@@ -28,12 +28,12 @@ export const oneRoundTrip: readonly Mutation[] = [
   }),
   ...listMutations(learner, "own-commit-needs-both-disks", {
     "rule 3: a follower commits without its own disk": [
-      "Math.min(this.#durable, this.#leaderDurable)",
-      "this.#leaderDurable",
+      "upTo = Math.min(this.#durable, this.#leaderDurable)",
+      "upTo = this.#leaderDurable",
     ],
     "rule 3: a follower commits without the leader's disk": [
-      "Math.min(this.#durable, this.#leaderDurable)",
-      "this.#durable",
+      "upTo = Math.min(this.#durable, this.#leaderDurable)",
+      "upTo = this.#durable",
     ],
   }),
   ...listMutations(learnerRole, "own-commit-needs-both-disks", {

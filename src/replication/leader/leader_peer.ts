@@ -462,4 +462,13 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     this.#options.host.onDiskFailed();
     this.stepDown(`the disk failed: ${error.message}`);
   }
+
+  /** Checks the protocol and the role, until this leadership ends. Only tests call it. */
+  checkInvariants(): void {
+    if (this.hasEnded) return;
+    this.#protocol.checkInvariants();
+    if (this.role === null) return;
+    this.role.checkInvariants();
+    this.requests.checkInvariants(this.role.lastCommitted);
+  }
 }

@@ -72,6 +72,9 @@ type WriteState =
  * If the leadership ends for another reason, for example because the epoch has no zxids left, the state does
  * not change.
  *
+ * The sessions in `hub.clients.global` are the sessions of the tree, plus those whose createSession is in
+ * flight. While proposing, `session.closing => applied < session.lastZxid`: the closeSession is in flight.
+ *
  * Bound: limits.proposalsOutstandingMax.
  */
 export class LeaderRole implements Role, CommitTrackerEffects {
@@ -82,9 +85,14 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly #reply: WriteReplyBuilder;
   /** Txns proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
   readonly #proposals = new Deque<Proposal>(1024);
+  /**
+   * `committedCount = proposals.length - commits.outstandingCount`, and `committedCount > 0 =>
+   * applySlices.isPaused`.
+   */
   #committedCount = 0;
   /**
    * Number of proposals at the end of the queue that have not been passed to the log and the followers yet.
+   * `batchCount <= commits.outstandingCount`.
    */
   #batchCount = 0;
   /** Number of {@link pause} calls that are in force. */
@@ -99,6 +107,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * Clients of a standalone server that reconnect while a txn of their session is in flight. They wait until
    * that txn is applied, or a read could miss an earlier write of the same session. In an ensemble, such a
    * client waits for its move mark instead.
+   * `reconnects is not empty => standalone, and proposals is not empty`.
    */
   readonly #reconnects = new Deque<{ readonly zxid: Zxid; answer(): void }>();
   #isApplying = false;
@@ -106,6 +115,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** True if the disk refused the last txn. Only the first refusal is logged. */
   #isDiskFull = false;
   readonly #refused: RefusedWrites;
+  /** `state = rollingBack => standalone, and proposals is not empty`. */
   #state: WriteState = "proposing";
 
   constructor(options: LeaderRoleOptions) {
@@ -628,5 +638,29 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     for (let left = this.#reconnects.length; left > 0 && this.#reconnects.peek()!.zxid <= upTo; left--) {
       this.#reconnects.shift()!.answer();
     }
+  }
+
+  /** Checks the formulas above and beside the fields, until this leadership ends. Only tests call it. */
+  checkInvariants(): void {
+    const { commits, tree, hub, learners, localSessions } = this.#options;
+    const [count, applied] = [this.#proposals.length, tree.lastProcessedZxid];
+    commits.checkInvariants();
+    this.#moves.checkInvariants(applied);
+    assert(this.#committedCount === count - commits.outstandingCount, "each outstanding txn has a proposal");
+    assert(this.#committedCount === 0 || this.#applySlices.isPaused, "a committed txn is applied at once");
+    assert(this.#batchCount <= commits.outstandingCount, "a txn is sent before it is committed");
+    assert(
+      (this.#reconnects.length === 0 && this.#state === "proposing") || (learners === null && count > 0),
+      "reconnects and a rollback wait for the txns of a standalone server",
+    );
+    if (this.#state !== "proposing") return;
+    let inTree = 0;
+    for (const { id, closing, lastZxid } of hub.clients.global.sessions()) {
+      assert(!closing || lastZxid > applied, "the end of a closing session is in flight");
+      if (tree.sessions.has(id)) inTree++;
+      // A held connection may still have to repeat the upgrade of its local session.
+      else assert(lastZxid > applied || localSessions, "a session is in the tree, or on its way there");
+    }
+    assert(inTree === tree.sessions.size, "each session of the tree can expire");
   }
 }

@@ -188,6 +188,11 @@ export class LearnerRequests {
     });
     if (!progress.isMember) this.#limits.onProposed(link, role.lastProposed, 0);
   }
+
+  /** Checks that no move is pending after the commit of its mark. Only tests call it. */
+  checkInvariants(lastCommitted: Zxid): void {
+    this.#moves.checkInvariants(lastCommitted);
+  }
 }
 
 /** Answers REVALIDATE. */

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { Deque } from "../../base/deque.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 
@@ -13,7 +14,9 @@ export interface Move {
 
 /** Clients that are waiting to resume their sessions, oldest first. Bounded by the outstanding proposals. */
 export class PendingMoves {
+  /** By the zxid of the move mark. {@link answer} has not been called for that zxid yet. */
   readonly #answers = new Map<Zxid, () => void>();
+  /** `confirmed < round` for each move, and the rounds do not decrease. */
   readonly #unconfirmed = new Deque<Move>();
   #confirmed = 0;
 
@@ -36,5 +39,18 @@ export class PendingMoves {
     const answer = this.#answers.get(zxid);
     this.#answers.delete(zxid);
     answer?.();
+  }
+
+  /**
+   * Checks the formulas beside the fields. Only tests call it.
+   * @param answeredUpTo The newest zxid that was passed to {@link answer}.
+   */
+  checkInvariants(answeredUpTo: Zxid): void {
+    for (const zxid of this.#answers.keys()) assert(zxid > answeredUpTo, "a move is answered by its mark");
+    for (let index = 0, least = this.#confirmed + 1; index < this.#unconfirmed.length; index++) {
+      const round = this.#unconfirmed.at(index)!.round!;
+      assert(round >= least, "moves wait for later rounds, in order");
+      least = round;
+    }
   }
 }

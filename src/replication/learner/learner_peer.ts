@@ -446,4 +446,11 @@ export class LearnerPeer implements QuorumLinkEffects, LearnerProtocolEffects {
     this.#end(error.message);
     this.#options.host.onFatal(error);
   }
+
+  /** Checks the protocol and the role, until this server leaves its leader. Only tests call it. */
+  checkInvariants(): void {
+    if (this.#hasEnded) return;
+    this.#protocol.checkInvariants();
+    this.#role?.checkInvariants();
+  }
 }

@@ -87,7 +87,7 @@ export class LearnerRole implements Role {
   readonly #delivery: TxnDelivery;
   readonly #copies = new TxnCopies();
   readonly #received = new LastView();
-  /** Txns that are proposed and not applied. */
+  /** Txns that are proposed and not applied. `oldest.zxid <= committed => applySlices.isPaused`. */
   readonly #entries = new Deque<LoggedEntry>(1024);
   /** Txns that are proposed and not acked. */
   readonly #unacked = new Deque<Zxid>(1024);
@@ -97,6 +97,7 @@ export class LearnerRole implements Role {
   readonly #syncsAsked = new Deque<[SyncClaimant, ClientRequest]>();
   /** Answers to syncs may wait for disks. They have their own queue, so that leases are renewed meanwhile. */
   readonly #syncAnswers = new Deque<Answer>();
+  /** Answers to REVALIDATE and RENEW. Each waits for a txn: `entries.oldest.zxid <= after <= committed`. */
   readonly #sessionAnswers = new Deque<Answer>();
   readonly #out = new JuteWriter(256);
   #isApplying = false;
@@ -399,6 +400,18 @@ export class LearnerRole implements Role {
     out.int(cxid);
     out.int(code);
     return out;
+  }
+
+  /** Checks the formulas beside the fields. They hold until the disk refuses a txn. Only tests call it. */
+  checkInvariants(): void {
+    this.sessions.checkInvariants();
+    if (this.#refusedFrom < Infinity) return;
+    const unapplied = this.#entries.peek()?.zxid ?? Infinity;
+    assert(unapplied > this.#committed || this.#applySlices.isPaused, "a committed txn is applied at once");
+    for (let index = 0; index < this.#sessionAnswers.length; index++) {
+      const { after } = this.#sessionAnswers.at(index)!;
+      assert(unapplied <= after && after <= this.#committed, "an answer waits only for committed txns");
+    }
   }
 }
 

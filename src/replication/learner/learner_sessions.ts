@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { noSession, type SessionId } from "../../protocol/session_id.ts";
@@ -22,7 +23,10 @@ interface Revalidation {
 export class LearnerSessions {
   readonly #host: LearnerSessionsHost;
   readonly #link: QuorumLink;
-  /** Clients that wait for the leader's answer, by session, oldest first. */
+  /**
+   * Clients that wait for the leader's answer, by session, oldest first.
+   * No list is empty, or {@link isRevalidating} would refuse the writes of that session for ever.
+   */
   readonly #revalidating = new Map<SessionId, Revalidation[]>();
   /** Renewals without an answer, oldest first. */
   readonly #renewals: ((ending: ReadonlySet<SessionId>) => void)[] = [];
@@ -112,6 +116,13 @@ export class LearnerSessions {
       out.int(timeoutMs);
     }
     this.#link.send(type, zxid, out.view());
+  }
+
+  /** Checks the rule beside the field. Only tests call it. */
+  checkInvariants(): void {
+    for (const waiting of this.#revalidating.values()) {
+      assert(waiting.length > 0, "a session is revalidated only while a client waits");
+    }
   }
 }
 

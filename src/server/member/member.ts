@@ -618,4 +618,9 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     }
     this.#setTimer();
   }
+
+  override checkInvariants(): void {
+    super.checkInvariants();
+    this.#election.checkInvariants();
+  }
 }

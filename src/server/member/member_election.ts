@@ -328,4 +328,9 @@ export class MemberElection {
       leaderLeft: () => this.#host.scheduleEnd("the elected leader has joined another election"),
     };
   }
+
+  /** See {@link ElectionDriver.checkInvariants}. */
+  checkInvariants(): void {
+    this.#driver.checkInvariants();
+  }
 }

@@ -256,4 +256,10 @@ export abstract class Replica<Peer extends LeaderPeer | LearnerPeer = LeaderPeer
       wantsSnapshot: this.wantsSnapshot || core.tree.lastProcessedZxid === untrustedZxid,
     };
   }
+
+  /** See `RunningServer.checkInvariants`. */
+  checkInvariants(): void {
+    this.core.checkInvariants();
+    this.peer?.checkInvariants();
+  }
 }

@@ -219,7 +219,9 @@ export class ElectionWorld {
     return this.servers.find((server) => server.sid === sid)!;
   }
 
+  /** Called after each input of a server. */
   #arm(server: Server): void {
+    server.driver.checkInvariants();
     const dueMs = server.driver.deadlineMs;
     if (dueMs === server.timerMs) return;
     server.timerMs = dueMs;

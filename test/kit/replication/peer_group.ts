@@ -78,6 +78,14 @@ export class PeerGroup extends World {
     return { leader, follower };
   }
 
+  override async settle(): Promise<void> {
+    await super.settle();
+    for (const { core, peer } of this.#servers) {
+      core.checkInvariants();
+      peer?.checkInvariants();
+    }
+  }
+
   /** Lets time pass in quarters of a tick. After each, the servers check their deadlines. */
   override async pass(ms: number): Promise<void> {
     const endMs = this.clock.nowMs + ms;

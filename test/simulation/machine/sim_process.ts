@@ -44,6 +44,10 @@ export class SimProcess implements Clock {
   cpuMs = 0;
   /** For how long it has been paused or blocked so far. */
   stalledMs = 0;
+  /** Its program, once that has started. Its invariants are checked after each input. */
+  program: { checkInvariants(): void } | null = null;
+  /** Number of inputs that are being handled. A scenario may hand over an input in the middle of another. */
+  #depth = 0;
   #pausedMs = 0;
   #isAlive = true;
   #isPaused = false;
@@ -159,11 +163,15 @@ export class SimProcess implements Clock {
   }
 
   #run(run: () => void): void {
+    this.#depth++;
     try {
       run();
       drainMicrotasks();
+      if (this.#isAlive && this.#depth === 1) this.program?.checkInvariants();
     } catch (error) {
       if (!(error instanceof ProcessEnded)) this.onThrown(error);
+    } finally {
+      this.#depth--;
     }
   }
 

@@ -236,7 +236,7 @@ export class SimServer {
     };
     startServer(config, { ...world, memoryBytes: config.memoryBytesMax }).then((running) => {
       if (this.process !== process) return;
-      this.running = running;
+      this.running = process.program = running;
       for (const worker of this.workers) worker.keepRunning(config);
       running.failed.then((error) => {
         if (this.process === process) this.#end("stopped", error);

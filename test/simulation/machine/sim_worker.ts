@@ -114,7 +114,7 @@ export class SimWorker {
       listen,
       dial: (_host, _port, timeoutMs, open) => dial(host.name, doorPort, timeoutMs, open),
     };
-    const server = this.running = new WorkerServer({
+    const server = this.running = process.program = new WorkerServer({
       index,
       config: this.#config!,
       world: {

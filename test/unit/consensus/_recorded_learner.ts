@@ -38,6 +38,7 @@ export class RecordedLearner implements LearnerProtocolEffects, LearnerSyncEffec
   onPacket(packet: QuorumPacket): void {
     try {
       this.learner.onPacket(packet);
+      this.learner.checkInvariants();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#lines.push(`failed: ${error.message}`);

@@ -62,6 +62,7 @@ test("a commit tracker does what commit_tracker.txt says", () => {
           throw new Error(`unknown command: ${command}`);
       }
     },
+    () => leader,
   );
   expect(failures).toEqual([]);
 });

@@ -109,6 +109,7 @@ describe("the committed txns in memory", () => {
           ? randomBelow(random, 100_000)
           : randomBelow(random, 120);
         append(log, zxid, length);
+        log.checkInvariants();
         if (zxid > Math.max(base, model.at(-1)?.zxid ?? -1)) {
           model.push({ zxid, length });
           const bytes = () => model.reduce((sum, entry) => sum + entry.length, 0);

@@ -165,6 +165,10 @@ export class ElectionScript {
     return this.#seen;
   }
 
+  checkInvariants(): void {
+    this.#driver.checkInvariants();
+  }
+
   #wait(delayMs: number): void {
     const startMs = this.#nowMs;
     const endMs = startMs + delayMs;
@@ -172,6 +176,7 @@ export class ElectionScript {
       this.#nowMs = this.#driver.deadlineMs;
       const before = this.#seen.length;
       this.#driver.onTimer(this.#nowMs);
+      this.checkInvariants();
       for (let index = before; index < this.#seen.length; index++) {
         this.#seen[index] = `after ${this.#nowMs - startMs} ms: ${this.#seen[index]}`;
       }

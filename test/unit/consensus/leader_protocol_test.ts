@@ -282,6 +282,7 @@ test("a leader does what leader_protocol.txt says", () => {
       }
       return leader.take();
     },
+    () => leader.protocol,
   );
   expect(failures).toEqual([]);
 });
@@ -357,6 +358,7 @@ slowTest(
         stepDown: () => steppedDown = true,
       });
       const look = () => {
+        leader.checkInvariants();
         wanted.chosen ||= majority(new Set(told.keys()));
         wanted.begun ||= wanted.chosen && majority(accepted);
         wanted.served ||= wanted.begun && majority(synced);

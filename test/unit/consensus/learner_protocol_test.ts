@@ -88,6 +88,7 @@ test("a learner does what learner_protocol.txt says", () => {
           throw new Error(`unknown command: ${command}`);
       }
     },
+    () => recorded.learner,
   );
   expect(failures).toEqual([]);
 });

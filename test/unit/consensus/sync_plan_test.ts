@@ -110,6 +110,7 @@ test("a leader synchronizes learners as sync_plan.txt says", () => {
           throw new Error(`unknown command: ${command}`);
       }
     },
+    () => committedLog,
   );
   expect(failures).toEqual([]);
 });

@@ -911,27 +911,28 @@ describe("a request of a learner", () => {
   });
 
   test("for a session that is closing, or with an id that no session has, is refused by an error txn", async () => {
-    const { group, leader, learner } = await withLearner();
+    const { group, leader, follower, learner } = await withLearner();
     const id = 0x300000000000001n;
     const begin = (session: bigint) => request(session, 0, OpCode.createSession, (out) => out.int(4000));
     await learner.send(begin(id));
     await learner.ack("10.1");
+    // Without the follower, the session is closing until the learner acks.
+    follower.leave();
+    await learner.send(request(id, 1, OpCode.closeSession));
     learner.packets();
     const sessions = leader.core.hub.clients.global;
-    sessions.get(id)!.closing = true;
     for (const session of [id, noSession, containerOwner]) {
       await learner.send(begin(session));
       const txn = learner.packets().find(({ type }) => type === PacketType.proposal)!;
       expect(txnTypeOf(txn.bytes, txn.dataStart)).toBe(OpCode.error);
     }
-    await learner.ack("10.4");
+    await learner.ack("10.5");
     await group.settle();
-    expect([...sessions.sessions()].map((session) => session.id)).toEqual([id]);
-    expect([...leader.core.tree.sessions.keys()]).toEqual([id]);
+    expect([sessions.size, leader.core.tree.sessions.size]).toEqual([0, 0]);
   });
 
   test("to close a session that is closing or closed is refused by an error txn", async () => {
-    const { leader, learner } = await withLearner();
+    const { leader, follower, learner } = await withLearner();
     const id = 0x300000000000001n;
     let counter = 0;
     const sendAndSee = async (write: Parameters<typeof learner.send>[0]) => {
@@ -943,10 +944,14 @@ describe("a request of a learner", () => {
     };
     await sendAndSee(request(id, 0, OpCode.createSession, (out) => out.int(4000)));
     const sessions = leader.core.hub.clients.global;
-    sessions.get(id)!.closing = true;
-    expect(await sendAndSee(request(id, 1, OpCode.closeSession))).toBe(OpCode.error);
-    sessions.get(id)!.closing = false;
-    expect(await sendAndSee(request(id, 2, OpCode.closeSession))).toBe(OpCode.closeSession);
+    // Without the follower, nothing is committed until the learner acks.
+    follower.leave();
+    await learner.send(request(id, 1, OpCode.closeSession));
+    learner.packets();
+    expect(sessions.get(id)!.closing).toBe(true);
+    counter++;
+    expect(await sendAndSee(request(id, 2, OpCode.closeSession))).toBe(OpCode.error);
+    expect(sessions.get(id)).toBeUndefined();
     expect(await sendAndSee(request(id, 3, OpCode.closeSession))).toBe(OpCode.error);
   });
 

@@ -145,6 +145,7 @@ describe("SessionTracker", () => {
       let nowMs = randomBelow(random, 1000);
       let nextId = 1n;
       for (let step = 0; step < 400; step++) {
+        tracker.checkInvariants();
         const ids = [...deadlines.keys()];
         const id = ids[randomBelow(random, Math.max(ids.length, 1))];
         const session = id === undefined ? undefined : tracker.get(id);
