@@ -17,7 +17,7 @@ export const sessions: readonly Mutation[] = [
     file: "src/replication/learner/learner_sessions.ts",
     from: "isValid ? waiting?.shift() : waiting?.pop()",
     to: "waiting?.shift()",
-    noticedBy: ["expired-between-two-reconnects"],
+    noticedBy: ["expired-between-two-reconnects", "seeds"],
   },
   {
     bug: "a follower forwards writes of a session's old connection while a new one asks for the session",

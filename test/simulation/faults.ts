@@ -9,6 +9,7 @@ import { DeletedFiles } from "./deleted_files.ts";
 import { DiskDamage } from "./disk_damage.ts";
 import { ports, serverLine } from "./sim_config.ts";
 import type { SimEnsemble } from "./sim_ensemble.ts";
+import { StalledQuorum } from "./stalled_quorum.ts";
 import type { Chance } from "../kit/memory/chance.ts";
 import type { SimHost } from "./machine/sim_network.ts";
 import type { SimProcess } from "./machine/sim_process.ts";
@@ -39,6 +40,7 @@ export class Faults {
   readonly #tell: (what: string) => void;
   readonly #damage: DiskDamage;
   readonly #deletedFiles: DeletedFiles;
+  readonly #stalledQuorum: StalledQuorum;
   /** Servers that lose power in their next synchronization, after so many disk calls. */
   readonly #crashesInSync = new Map<SimServer, number>();
   /** A former leader that is cut off until another one is elected. */
@@ -60,6 +62,7 @@ export class Faults {
     this.#foreignMachine = ensemble.addForeignMachine();
     this.#damage = new DiskDamage(ensemble, this.#chance.fork());
     this.#deletedFiles = new DeletedFiles(ensemble, this.#chance);
+    this.#stalledQuorum = new StalledQuorum(ensemble, this.#chance, this.#foreignMachine);
     ensemble.listeners.push({ onTrace: (server, event) => this.#onTrace(server, event) });
     ensemble.restartMs = () => this.#isOver ? 10 : this.#chance.exponential(this.#parameters.faultMs);
   }
@@ -72,6 +75,19 @@ export class Faults {
   /** See {@link DeletedFiles.demandRepairs}. */
   demandRepairs(): void {
     this.#deletedFiles.demandRepairs();
+  }
+
+  /**
+   * In a run with stalls, lets the first one pass before the other faults begin. Among those faults, few
+   * leaders outlast a stall.
+   */
+  stallFirst(): void {
+    const { faults, tickMs } = this.#parameters;
+    if (faults.stallQuorum === 0) return;
+    const ensemble = this.#ensemble;
+    ensemble.run(10 * tickMs, () => ensemble.clients.every(({ lastWriteMs }) => lastWriteMs >= 0));
+    this.#strike("stallQuorum");
+    ensemble.run(this.#stalledQuorum.untilMs - ensemble.nowMs + tickMs);
   }
 
   /** Draws the time of the first fault of each kind. */
@@ -121,11 +137,15 @@ export class Faults {
     const delayMs = this.#chance.exponential(minuteMs / this.#parameters.faults[kind]);
     this.#ensemble.scheduler.after(delayMs, () => {
       if (this.#isOver) return;
-      this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
-      this.#tell(`fault: ${kind}`);
-      this.#do(kind);
+      this.#strike(kind);
       this.#plan(kind);
     });
+  }
+
+  #strike(kind: FaultKind): void {
+    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
+    this.#tell(`fault: ${kind}`);
+    this.#do(kind);
   }
 
   #do(kind: FaultKind): void {
@@ -199,6 +219,8 @@ export class Faults {
         return this.#hangSync(server);
       case "slowDisk":
         return this.#slowDisk(server);
+      case "stallQuorum":
+        return this.#stalledQuorum.strike(() => this.#isOver);
       case "crowd":
         return sendCrowd(this.#ensemble, server, this.#chance);
       case "badMemory":

@@ -41,6 +41,7 @@ export const faultKinds = [
   "badMemory",
   "deleteFiles",
   "lostAck",
+  "stallQuorum",
 ] as const;
 
 /** One of {@link faultKinds}. */
@@ -64,6 +65,7 @@ const specialKinds: ReadonlySet<FaultKind> = new Set([
   "badMemory",
   "deleteFiles",
   "lostAck",
+  "stallQuorum",
 ]);
 
 /** How often each kind happens in a run in which nothing fails. */
@@ -270,6 +272,7 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   if (faults.damageDisk === 0) faults.deleteFiles = chance.pick([0, 0, 20, 80]);
   faults.lostAck = chance.pick([0, 30, 100]);
   const volumeKb = drawn.purgeEveryMs > 0 ? chance.pick([0, 128, 1024]) : 0;
+  faults.stallQuorum = chance.pick([0, 0, 2, 6]);
   return {
     ...drawn,
     volumeKb,

@@ -55,6 +55,7 @@ const firstLeaderMs = 30_000;
  */
 export function simulate(seed: number, options: SimulationOptions = {}): Outcome {
   return runEnsemble(drawParameters(seed, options.changes), options, ({ ensemble, faults, note }) => {
+    faults.stallFirst();
     faults.begin();
     ensemble.run(ensemble.parameters.chaosMs);
     demandAnyQuorum({ ensemble, faults, note });

@@ -94,6 +94,22 @@ export class SimClient implements SessionObserver {
     });
   }
 
+  /** Sends a last write, and abandons the session `afterMs` later, unless the session has ended by then. */
+  abandonAfterWrite(afterMs: number, onAbandoned: () => void): void {
+    const { process } = this.#parts;
+    const session = this.#session;
+    const data = `${this.name} is late ${++this.#lateWrites}`;
+    process.take("io", () => {
+      if (session?.isEstablished !== true || session.isOver) return;
+      session.submit({ kind: "setData", path: "/r/1", data, version: -1 });
+      process.setTimer(afterMs, () => {
+        if (session.isOver) return;
+        session.abandon();
+        onAbandoned();
+      });
+    });
+  }
+
   onRenewed(session: SimSession, before: bigint): void {
     this.#parts.observer.onRenewed(session, before);
   }

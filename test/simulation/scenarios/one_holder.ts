@@ -1,6 +1,6 @@
 /** A lock has one holder. The checker `TrustedSessionsLive` judges each of these scenarios. */
 import type { SimServer } from "../machine/sim_server.ts";
-import { reconnect } from "./bare_reconnect.ts";
+import { reconnect } from "../clients/bare_reconnect.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage, type StageOptions } from "./stage.ts";
 import { movingSession, usualTimes } from "./unnoticed_elections.ts";

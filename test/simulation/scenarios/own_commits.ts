@@ -5,7 +5,7 @@
 import type { Operation } from "../clients/operation.ts";
 import type { SimServer } from "../machine/sim_server.ts";
 import { noFaults } from "../parameters.ts";
-import { reconnect } from "./bare_reconnect.ts";
+import { reconnect } from "../clients/bare_reconnect.ts";
 import { slowDown } from "./probed_stage.ts";
 import type { Scenario } from "./scenario.ts";
 import { event, Stage, type StageOptions } from "./stage.ts";

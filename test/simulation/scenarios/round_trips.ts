@@ -1,7 +1,7 @@
 /** Counts the round trips between the servers that each kind of request takes. */
 import type { SimSession } from "../clients/sim_session.ts";
 import type { SimServer } from "../machine/sim_server.ts";
-import { reconnect } from "./bare_reconnect.ts";
+import { reconnect } from "../clients/bare_reconnect.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage, type StageOptions } from "./stage.ts";
 import { set, usualTimes } from "./unnoticed_elections.ts";
