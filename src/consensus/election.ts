@@ -382,7 +382,7 @@ export class Election {
     this.#abstaining.delete(from);
 
     const weightOf = (sid: ServerId) => this.#membership.weightOf(sid);
-    const isBetter = vote.electionEpoch > this.#round || beats(vote, this.#proposal, weightOf);
+    const isBetter = isLater || beats(vote, this.#proposal, weightOf);
     if (isBetter && vote.leader === this.#membership.self && beats(vote, this.#ownVote(), weightOf)) {
       // The vote names this server, with a newer epoch or zxid than its data has now, as after a crash in
       // which it lost txns. This server must not win an election with txns that it no longer has. Votes are
