@@ -199,7 +199,8 @@ export class SessionTracker {
     assert(session.closing, "a close is retried only while the session is closing");
     session.closing = false;
     session.heardMs = session.retriedMs = nowMs - session.timeoutMs;
-    this.#moveToBucket(session);
+    // The session is already removed if its createSession txn has failed too.
+    if (this.get(session.id) === session) this.#moveToBucket(session);
   }
 
   /**

@@ -115,6 +115,23 @@ test("a client whose requests were dropped is disconnected if the disk refuses t
   expect([client.take(), client.ended]).toEqual([[], true]);
 });
 
+test("a session is forgotten if the disk refuses both its createSession and its closeSession", () => {
+  const bench = new HubBench();
+  bench.open().connect({});
+  bench.endTurn();
+  const expire = () => {
+    bench.clock.nowMs += 60_000;
+    bench.hub.turn.begin();
+    bench.role.tick();
+    bench.endTurn();
+    return bench.role.outstandingCount;
+  };
+  expect(expire()).toBe(2);
+  bench.refuse();
+  expect(expire()).toBe(0);
+  bench.sessions.checkInvariants();
+});
+
 test("a late write from a session's previous server is refused, also after its client has disconnected", () => {
   const { bench, client, session, commit } = lead();
   client.end();
