@@ -5,6 +5,7 @@ import { consensus } from "./consensus.ts";
 import { damage } from "./damage.ts";
 import { elections } from "./elections.ts";
 import { health } from "./health.ts";
+import { invariants } from "./invariants.ts";
 import { io } from "./io.ts";
 import { knownBugs } from "./known_bugs.ts";
 import { limits } from "./limits.ts";
@@ -23,6 +24,7 @@ import { targets } from "./targets.ts";
 /** By area. */
 export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   consensus,
+  invariants,
   "one round trip": oneRoundTrip,
   "known bugs": knownBugs,
   storage,

@@ -41,6 +41,20 @@ export const sessions: readonly Mutation[] = [
     noticedBy: ["test/unit/workers/member_test.ts"],
   },
   {
+    bug: "the leader drops a renewal while too many session lookups wait",
+    file: "src/replication/leader/leader_role.ts",
+    from: "learners.afterNextRound(",
+    to: "learners.whenConfirmed(",
+    noticedBy: ["test/unit/replication/leader_peer_test.ts#its own renewals"],
+  },
+  {
+    bug: "a session expires again although its createSession was refused",
+    file: "src/session/session_tracker.ts",
+    from: "if (this.get(session.id) === session) ",
+    to: "",
+    noticedBy: ["test/unit/replication/leader_role_test.ts"],
+  },
+  {
     bug: "a lease lasts for half of the timeout",
     file: leases,
     from: "const leasePart = 0.3;",
