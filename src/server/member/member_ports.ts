@@ -45,10 +45,11 @@ export class MemberPorts {
    * for it.
    */
   onMembershipChanged(): void {
-    const { core } = this.#options;
-    void this.#move().catch((error: Error) =>
-      core.world.logger.error("A port of the new membership cannot be opened", { error: error.message })
-    );
+    const { logger } = this.#options.core.world;
+    const report = (error: Error) =>
+      logger.error("A port of the new membership cannot be opened", { error: error.message });
+    // Clients follow the new membership, even if a port for the other servers is taken.
+    void this.listen().catch(report).then(() => this.#moveClientPort()).catch(report);
   }
 
   close(): void {
@@ -57,9 +58,8 @@ export class MemberPorts {
     this.#options.quorum.close();
   }
 
-  async #move(): Promise<void> {
+  async #moveClientPort(): Promise<void> {
     const { core, members } = this.#options;
-    await this.listen();
     if (this.#isClosed) return;
     const { logger } = core.world;
     const secure = core.config.tls?.port;

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { connect, ConnectionLossError } from "../../../mod.ts";
+import { freePort } from "../../../src/local_ensemble/free_port.ts";
 import { lineOf, listOf, reconfigCfg, startJoining, superClient } from "../../interop/reconfig_checks.ts";
 import { testReconfiguration } from "../../interop/reconfig_suite.ts";
 import { alike, withEnsemble } from "../../kit/processes/ensemble.ts";
@@ -51,3 +52,21 @@ test("an observer without a log is no source of backups, and loses nothing as th
     expect((await reader.getChildren("/")).children.sort()).toEqual(["logged", "unlogged", "zookeeper"]);
   });
 });
+
+test("a client port moves although the new quorum port is taken", () =>
+  withEnsemble(alike("zoon"), { cfg: reconfigCfg }, async (ensemble) => {
+    ensemble.configure(listOf(ensemble.members));
+    const leader = await ensemble.start();
+    const follower = ensemble.members.find((member) => member !== leader)!;
+    const { id, host, ports } = follower;
+    using taken = Bun.listen({ hostname: host, port: 0, socket: { data() {} } });
+    await using client = await superClient([leader]);
+    for (let change = 0; change < 2; change++) {
+      const port = await freePort();
+      await client.reconfig({
+        joining: `server.${id}=${host}:${taken.port}:${ports.election};${host}:${port}`,
+      });
+      await follower.logs(new RegExp(`The client port has moved.*port=${port}`));
+    }
+    await follower.logs(/A port of the new membership cannot be opened/);
+  }));
