@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { ElectionMembership } from "./election_host.ts";
@@ -14,7 +15,10 @@ import { beats, isLaterRound, type Vote } from "./vote.ts";
 export class ElectedLeader {
   #vote: Vote;
   #isEstablished = false;
-  /** While this server is the leader: voters whose latest vote was for another server or in another round. */
+  /**
+   * Voters whose latest vote was for another server or in another round:
+   * `lostVoters is not empty => vote.leader = self`.
+   */
   readonly #lostVoters = new Set<ServerId>();
 
   constructor(vote: Vote) {
@@ -69,6 +73,11 @@ export class ElectedLeader {
     this.#lostVoters.add(from);
     for (const sid of this.#lostVoters) voters.delete(sid);
     return quorums.some((quorum) => !quorum.contains(voters));
+  }
+
+  /** Checks the formula beside the field. Only tests call it. */
+  checkInvariants(self: ServerId): void {
+    assert(this.#lostVoters.size === 0 || this.#vote.leader === self, "only the winner counts lost voters");
   }
 
   /**

@@ -658,6 +658,7 @@ export class Election {
     }
     for (const voter of this.#voters) assert(votesInAny(quorums, voter), "each cached voter is in a quorum");
     this.#links.checkInvariants(this.#voters);
+    this.#elected?.checkInvariants(self);
     if (this.#state !== "LOOKING") {
       assert(this.#elected !== undefined && initial === undefined, "a server with a leader is in no round");
       assert((this.#state === "LEADING") === (this.#elected.vote.leader === self), "only the winner leads");

@@ -14,6 +14,7 @@
  * - After unexpected long work, a server asks for a timeout of three times the length of that work, for two
  *   minutes. Only CPU time counts as work. So a process that was merely frozen keeps its short timeout.
  */
+import { assert } from "../base/assert.ts";
 import { timeouts } from "../base/timeouts.ts";
 
 const heartbeatsPerTimeout = 5;
@@ -26,9 +27,10 @@ const workFactor = 3;
 export const noTimeout = 0;
 
 export class Heartbeat {
-  /** When the next heartbeat is due, monotonic ms. */
+  /** When the next heartbeat is due, monotonic ms: `dueMs = Infinity <=> timeoutMsMin = 0`. */
   dueMs: number;
   readonly #timeoutMsMin: number;
+  /** The longest recent busy period, and when it is forgotten: `workMs > 0 => workUntilMs > 0`. */
   #workMs = 0;
   #workUntilMs = 0;
   #announcedMs = 0;
@@ -73,5 +75,14 @@ export class Heartbeat {
     const before = this.timeoutMs;
     this.#announcedMs += workMs;
     return before !== this.timeoutMs;
+  }
+
+  /** Checks the formulas beside the fields. Only tests call it. */
+  checkInvariants(): void {
+    assert(
+      (this.dueMs === Infinity) === (this.#timeoutMsMin === 0),
+      "heartbeats are due unless they are off",
+    );
+    assert(this.#workMs === 0 || this.#workUntilMs > 0, "a busy period is forgotten at some time");
   }
 }

@@ -622,5 +622,6 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   override checkInvariants(): void {
     super.checkInvariants();
     this.#election.checkInvariants();
+    this.#heartbeat.checkInvariants();
   }
 }
