@@ -388,7 +388,9 @@ describe("over HTTP", () => {
       "You lack permission to read",
     );
     await eve.delete("/vault");
-    expect(await versions("ann:secret")).toEqual(["delete -", "create -", "delete -", "create old password"]);
+    // As before its deletion, Eve's ACL also protects the earlier znode at that path.
+    expect(await versions("ann:secret")).toEqual(["delete -", "create -", "delete -", "create -"]);
+    expect(await versions("eve:secret")).toEqual(["delete -", "create mine", "delete -", "create -"]);
     expect(await names("ann:secret", "/vault")).toEqual(["/vault/of-ann"]);
     await run.stop();
     await ann.delete("/staff");

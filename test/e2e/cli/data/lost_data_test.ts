@@ -67,13 +67,15 @@ function hurt(versionDir: string): void {
   writeFileSync(path, readFileSync(path).fill("X", 60, 64));
 }
 
-/** @returns The line of `zoon status` about a server, once it has this text. */
+/** @returns What `zoon status` says about a server, including a shared remedy, once that has this text. */
 function advice(id: number, text: string): Promise<string> {
   return until(`advice with "${text}"`, async () => {
     const { out } = await zoon("status", "-s", ensemble.connectString);
-    return out.split("\n").find((line) =>
-      line.startsWith(`${ensemble.member(id).address}: `) && line.includes(text)
-    );
+    const { address } = ensemble.member(id);
+    const told = out.split("\n").filter((line) =>
+      line.startsWith(`${address}: `) || /^Next, for (.*?): /.exec(line)?.[1].split(", ").includes(address)
+    ).join("\n");
+    return told.includes(text) ? told : undefined;
   });
 }
 
