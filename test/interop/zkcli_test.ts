@@ -210,18 +210,17 @@ function normalise(text: string, server: RunningServer): string {
     .replace(/(?:^(?:digest|ip|world): .*\n)+/gm, (users) => users.split(/(?<=\n)/).sort().join(""));
 }
 
-/** Events are printed by a thread of their own, anywhere between the answers: they are compared apart. */
+/** A thread of its own prints the events, even in the middle of an answer's line: they are compared apart. */
 function runOf({ out, err, code }: Finished, server: RunningServer): Run {
-  const lines = normalise(out, server).split("\n")
-    .filter((line) => line.trim() !== "" && line !== "WATCHER::");
-  const isEvent = (line: string) => line.startsWith("WatchedEvent ");
+  const answers = normalise(out.replace(/\nWATCHER::\n|\nWatchedEvent .*\n/g, ""), server);
+  const events = out.match(/^WatchedEvent .*/gm) ?? [];
   return {
-    stdout: lines.filter((line) => !isEvent(line)),
+    stdout: answers.split("\n").filter((line) => line.trim() !== ""),
     stderr: normalise(err, server).split("\n").filter((line) =>
       line.trim() !== "" && !/jline|^WARNING: Unable to create a system terminal/.test(line)
     ),
     // The shell may or may not print the end of its own session. Servers before 3.9 send no zxid.
-    events: lines.filter((line) => isEvent(line) && !line.includes("state:Closed")).map((line) =>
+    events: events.filter((line) => !line.includes("state:Closed")).map((line) =>
       target === "apache-3.8" ? line.replace(/ zxid: -?\d+$/, "") : line
     ),
     code,
