@@ -142,7 +142,7 @@ export function allCheckers(
   ];
   return [
     ...(isAlone ? [] : ofEpochs),
-    make((fail) => new Epochs(fail)),
+    make((fail) => new Epochs(ensemble.disks, fail)),
     make((fail) => new OnlyDamageIsDistrusted(ensemble.disks, fail)),
     make((fail) => new OnlyDeletedFilesAreMissed(fail)),
     make((fail) => new PrefixConsistency(history, fail)),

@@ -42,7 +42,7 @@ describe("a history without a fault pleases", () => {
       const make of [
         (fail: (message: string) => void) => new Leadership1(fail),
         (fail: (message: string) => void) => new Leadership2(fail),
-        (fail: (message: string) => void) => new Epochs(fail),
+        (fail: (message: string) => void) => new Epochs({ mayBeDamaged: () => false }, fail),
         (fail: (message: string) => void) => new EpochsBeginOnce(fail),
         (fail: (message: string) => void) => new Integrity(fail),
         (fail: (message: string) => void) => new GlobalPrimaryOrder(fail),
@@ -141,12 +141,25 @@ describe("EpochsBeginOnce", () => {
 });
 
 describe("Epochs", () => {
-  const judged = () => new Written().judge((_history, fail) => new Epochs(fail));
+  const judged = (hasFailed = false) =>
+    new Written().judge((_history, fail) => new Epochs({ mayBeDamaged: () => hasFailed }, fail));
 
   test("finds an epoch that falls, over a crash too", () => {
     const written = judged().trace(1, { kind: "acceptedEpoch", epoch: 5 }).end(1, "power cut");
     expect(written.trace(1, { kind: "acceptedEpoch", epoch: 4 }).failures)
       .toEqual(["the acceptedEpoch of server 1 falls from 5 to 4"]);
+  });
+
+  test("lets an epoch fall only if a failing disk could not read it at a start", () => {
+    const failures = (hasFailed: boolean, isRead: boolean) => {
+      const written = judged(hasFailed).trace(1, { kind: "acceptedEpoch", epoch: 3 }).end(1, "power cut");
+      if (isRead) written.trace(1, { kind: "acceptedEpoch", epoch: 3 });
+      written.trace(1, { kind: "currentEpoch", epoch: 1 });
+      return written.trace(1, { kind: "acceptedEpoch", epoch: 2 }).failures;
+    };
+    expect(failures(true, false)).toEqual([]);
+    expect(failures(true, true)).toHaveLength(1);
+    expect(failures(false, false)).toHaveLength(1);
   });
 
   test("finds a current epoch above the accepted one", () => {
