@@ -196,7 +196,6 @@ export class Mirror extends Replica<LearnerPeer> {
     if (this.#isLed) {
       logger.warn("No longer connected to the leader", { leader: voter, reason });
       if (peer.role !== null) this.#followedMs = clock.monotonicMs();
-      database.endServing();
       hub.becomeIdle();
     }
     // Keep the reason for a failure with the leader, rather than overwrite it with another voter's refusal.
@@ -211,6 +210,8 @@ export class Mirror extends Replica<LearnerPeer> {
 
   #finishLeaving(): void {
     if (!this.isLeaving || this.disk !== "idle") return;
+    // Only durable txns are recorded as committed. That record protects the copy from a new ensemble.
+    this.core.database.endServing();
     this.applyLog();
     // If the tree was reloaded, wait until the disk has finished its fsyncs.
     if (this.isStopped || this.disk !== "idle") return;

@@ -19,6 +19,7 @@ import { lostEndOfAnEpoch } from "./lost_end_of_an_epoch.ts";
 import { membersInTheData } from "./members_in_the_data.ts";
 import { mirrorAfterAPause } from "./mirror_after_a_pause.ts";
 import { mirrorOfDeadServers } from "./mirror_of_dead_servers.ts";
+import { mirrorWithASlowDisk } from "./mirror_with_a_slow_disk.ts";
 import { mostDisksEmpty } from "./most_disks_empty.ts";
 import { powerCutDuringAStartSnapshot, startSnapshotWaitsForALeader } from "./start_snapshots.ts";
 import { powerCutDuringASnap } from "./power_cut_during_a_snap.ts";
@@ -144,6 +145,7 @@ export const scenarios: readonly Scenario[] = [
   leaderByAnotherName,
   listsThatDiffer,
   mirrorOfDeadServers,
+  mirrorWithASlowDisk,
   lonelyLeader,
   lostEndOfAnEpoch,
   mostDisksEmpty,
