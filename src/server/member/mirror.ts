@@ -210,7 +210,8 @@ export class Mirror extends Replica<LearnerPeer> {
 
   #finishLeaving(): void {
     if (!this.isLeaving || this.disk !== "idle") return;
-    // Only durable txns are recorded as committed. That record protects the copy from a new ensemble.
+    // Serving ends only now, because `endServing` records just the durable txns as committed. Without that
+    // record, the mirror would replace its copy with the data of an ensemble that restarts empty.
     this.core.database.endServing();
     this.applyLog();
     // If the tree was reloaded, wait until the disk has finished its fsyncs.

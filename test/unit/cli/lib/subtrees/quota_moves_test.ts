@@ -1,4 +1,4 @@
-/** A move takes the quotas along, or says what is left to do. */
+/** `mv` moves the quotas of a subtree with it. If that fails, it prints the commands that finish the job. */
 import { expect, test } from "bun:test";
 import { OpCode } from "../../../../../src/protocol/op_code.ts";
 import { makeTempPath } from "../../../../kit/processes/temporary.ts";
@@ -77,7 +77,7 @@ test("a subtree without a quota is moved although no quota may be listed", async
   expect(await server.run("mv /team /new")).toMatchObject({ code: 0 });
 });
 
-test("a quota that may not be deleted is set at the new path, and the message says what is left", async () => {
+test("if an ACL protects the old quota, mv sets the new one and says how to delete the old one", async () => {
   const server = await plantQuotas();
   const quotas = await readQuotas(server, "/team");
   await server.run(`setAcl /zookeeper/quota/team/a world:anyone:r,${entryFor("admin:secret")}`);
