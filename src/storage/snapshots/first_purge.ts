@@ -13,6 +13,7 @@ import { joinPath, parentOf } from "../file_names.ts";
 import { overwriteFile, readTextInSteps } from "../small_files.ts";
 import { areOldFilesKept, findKeepOldFilesPath } from "./keep_old_files.ts";
 import { findPurgeableFiles, type PurgeRules } from "./purge.ts";
+import { mayPurgeEarly } from "./volume_space.ts";
 import type { DiskWork } from "../disk_work.ts";
 
 /** A short delay, so that the server finishes starting first. */
@@ -39,8 +40,9 @@ export function* computeFirstPurgeDelay(
     if (files.length === 0) return graceMs;
     const inMs = Math.min(graceMs, (yield* findGracePeriodEnd(dirs, rules.nowMs)) - rules.nowMs);
     if (inMs <= soonMs) return soonMs;
+    const sooner = mayPurgeEarly(config) ? ", or after a snapshot if the volume is short of space" : "";
     logger.warn(
-      `Old snapshots and txn logs will be removed in ${Math.ceil(inMs / 60_000)} minutes. ` +
+      `Old snapshots and txn logs will be removed in ${Math.ceil(inMs / 60_000)} minutes${sooner}. ` +
         "To keep them, set autopurge.purgeInterval=0",
       { files: files.length, keptSnapshots: config.keepSnapshots, first: files[0], last: files.at(-1) },
     );

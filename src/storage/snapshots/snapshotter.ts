@@ -190,10 +190,12 @@ export class Snapshotter {
         }
         const ms = Math.round(clock.monotonicMs() - beganMs);
         metrics.snapshotTime.record(ms);
+        const isOfStart = this.#dueMs === 0;
         this.#onWritten(zxid);
         logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
         if (this.#isInterim) this.#options.queue.add(this.#replaceInterim(this.last!));
-        this.#options.queue.add(null, () => this.#purgeIfShortOfSpace());
+        // A start alone must not remove the old files that `first_purge.ts` leaves for an hour.
+        if (!isOfStart) this.#options.queue.add(null, () => this.#purgeIfShortOfSpace());
         onEnd(file, writer.length);
       },
       this.#options.queue,

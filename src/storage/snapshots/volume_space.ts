@@ -5,8 +5,8 @@
  * an hour. A small volume is full before that. So two rules are added:
  *
  * - A snapshot is also due when the log has reached a share of its volume: {@link findLogBytesMax}.
- * - While the server's files take more than the free space, each snapshot is followed by a purge:
- *   {@link isShortOfSpace}.
+ * - While the server's files take more than the free space, a purge follows each snapshot but that of a
+ *   start: {@link isShortOfSpace}.
  *
  * Both shorten the history for `zoon undelete`, so neither applies if the operator keeps more than the
  * default: {@link mayPurgeEarly}.

@@ -167,11 +167,11 @@ describe("a small volume", () => {
     expect(server.takeSnapshots(6).snapshots).toBe(6);
   });
 
-  test("is purged only after a start has removed the last interim snapshot", () => {
-    const server = new Server(2 * mb).start().takeSnapshots(2).write(1).stop().start();
-    server.disk.volumeBytes = server.disk.usedBytes;
-    server.write(1).stop().start();
-    expect(namesIn(server.disk)).toContain("snapshot.0");
+  test("is not purged by a start, which leaves old files for an hour, but after the next snapshot", () => {
+    const server = new Server(2 * mb).start().takeSnapshots(5).write(1).stop();
+    server.disk.volumeBytes = 1.5 * server.disk.usedBytes;
+    expect(server.start().snapshots).toBe(6);
+    expect(server.takeSnapshots(7).snapshots).toBe(3);
   });
 
   test("limits the log to a sixteenth of its size, or to the size of a tree of up to an eighth", () => {
