@@ -16,7 +16,7 @@ import { findEndReason, restShare, type SessionLeaseHost } from "./_session_leas
 import { LockLostError, type LossReason, NotHeldError } from "./errors.ts";
 import type { CheckableLock, HoldOptions } from "./lock.ts";
 
-/** Longest wait for a server to say that an operator has ended the session, in ms. */
+/** Longest wait for a server, in ms, if the check of a lock need not or may not wait out an outage. */
 const reconnectMs = 1_000;
 
 /**
@@ -92,7 +92,9 @@ export class Holding implements CheckableLock, SessionLeaseHost {
     if (this.#why !== null && this.#why !== "released" && this.#why !== "disconnected") return this.#why;
     if (clock.monotonicMs() < lease.endMs) return await this.#findLossWithinLease(lease.endMs);
     try {
-      using deadline = new Deadline(clock, { signal }, "lock", this.path);
+      // The signal may have been a limit for acquiring the lock, and have aborted long ago.
+      const limit = signal?.aborted ? { timeoutMs: reconnectMs } : { signal };
+      using deadline = new Deadline(clock, limit, "lock", this.path);
       return await deadline.race(this.#session.retryUntilAnswered(() => this.#askServer()));
     } catch (error) {
       // A server refuses `exists` only for a znode that exists.

@@ -127,6 +127,14 @@ test("the signal of run() ends its wait for a server", () => {
   expect(finish()).toBe("disconnected");
 });
 
+test("run() still asks a server after an outage if its signal has aborted during work", () => {
+  const stop = new AbortController();
+  const { holder, cutUntilLeaseEnds, finish } = begin(makeMutex, () => stop.abort(), stop.signal);
+  cutUntilLeaseEnds();
+  holder.heal();
+  expect(finish()).toBe("done");
+});
+
 test.each([false, true])("run() resolves if its signal aborts during work; with close(): %p", (closes) => {
   const stop = new AbortController();
   const { holder, finish } = begin(makeMutex, () => {
