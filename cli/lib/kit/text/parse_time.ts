@@ -102,7 +102,9 @@ async function parseFractions(text: string, nowMs: number): Promise<number | nul
     fractionsMs += Number(fraction) * unitMs;
   }
   const restMs = await parseSpan(rest, nowMs);
-  return restMs === null ? null : restMs + Math.round(fractionsMs);
+  // The rest of "in 0.5h" is 0, which has lost the direction.
+  const sign = Math.sign(await parseSpan(text.replace(fractionPattern, "1 $3"), nowMs) ?? 1);
+  return restMs === null ? null : restMs + sign * Math.round(fractionsMs);
 }
 
 /** @returns The elapsed ms of `7 DAYS` or `2H AGO`; null for other text. */

@@ -193,6 +193,9 @@ test.each([
   ["1y6m", "write 1y6min or 1y6mo"],
   ["1 year 6 m ago", "or 1 year 6 mo ago"],
   ["next thursday", "is in the future"],
+  ["+0.5h", "is in the future"],
+  ["in half an hour", "is in the future"],
+  ["0.5 hours from now", "is in the future"],
 ])("%s is refused: %s", async (text, problem) => {
   process.env.TZ = "Europe/Berlin";
   await expectFailure(readTime(text, "show", Date.parse(monday)), problem);
