@@ -401,6 +401,14 @@ describe("ACLs without --acls", () => {
       expect(server.read()).toMatchObject({ "/app/x": ["", acl], "/app/x/a": ["1", acl] });
     },
   );
+
+  test("a directory is open below a parent that hides only its administrator's hash", async () => {
+    const server = await new ImportServer().plant({ "/app": ["", `${ci},world:anyone:cdrw`] });
+    const directory = makeTempDir();
+    writeFileSync(join(directory, "a"), "1");
+    expect((await server.run(`import /app/x ${directory}`)).code).toBe(0);
+    expect(server.read()["/app/x/a"]).toEqual(["1"]);
+  });
 });
 
 test("without -f a path that exists is refused, and so is a missing parent", async () => {
