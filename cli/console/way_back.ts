@@ -32,7 +32,7 @@ export async function findWayBack(
   const restorable: string[] = [];
   for (const [parent, paths] of Map.groupBy(roots, (path) => findParent(client, path))) {
     const acl = await readParentAcl(client, parent);
-    if (acl === null || acl === "hidden" || await mayAllow(context, acl, Perms.create)) {
+    if (acl === null || acl === "hidden" || await mayCreateAfterDelete(context, acl)) {
       restorable.push(...paths);
       continue;
     }
@@ -62,6 +62,11 @@ async function findObstacle(
   // Only a single leaf can be deleted without the permission to read it.
   const leaf = znodes === 1 ? await context.client.getAcl(roots[0]).catch(() => null) : null;
   return leaf === null || await mayAllow(context, leaf.acl, Perms.read) ? null : "it may not read the znode";
+}
+
+/** If a delete succeeds without the permission for it, the server does not check ACLs, as with `skipACL`. */
+async function mayCreateAfterDelete(context: WriteContext, acl: readonly Acl[]): Promise<boolean> {
+  return await mayAllow(context, acl, Perms.create) || !await mayAllow(context, acl, Perms.delete);
 }
 
 async function mayAllow({ readRights }: WriteContext, acl: readonly Acl[], perm: number): Promise<boolean> {

@@ -24,6 +24,7 @@ test.each([
   [entryFor("ann:secret"), open, true, 1, null],
   [entryFor("ann:secret", "cdr"), open, true, 1, null],
   ["world:anyone:d", open, true, 1, null],
+  ["world:anyone:r", open, true, 1, null],
   [open, open, true, 100_001, /at most 100,000 znodes. zoon undelete can/],
   [open, open, false, 1, /no txn logs. zoon undelete can/],
   [open, "world:anyone:a", true, 1, /may not read the znode. zoon undelete can/],
