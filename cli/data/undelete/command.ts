@@ -28,7 +28,10 @@ Examples:
 
 const flagRows = {
   to: { value: text("path", "znode"), about: "restore it to another path; the parent must exist" },
-  at: { value: text("time|zxid"), about: "use the state at this time (default: before it was deleted)" },
+  at: {
+    value: text("time|zxid"),
+    about: "use the state at this time (default: each znode as it was when it was deleted)",
+  },
   "data-dir": dataDirFlag,
   "dry-run": { about: "only print the planned changes and the plan's id" },
   ...planFlagRows,
