@@ -245,6 +245,12 @@ describe.skipIf(!canInstall)("beside Debian's package zookeeper", () => {
     expect(output).toEndWith("dataDir=/var/lib/zookeeper\n2\n");
   });
 
+  test("an id in /var/lib/zoon outlives our purge, as the data does", async () => {
+    const script =
+      `${installed}; echo 2 > /var/lib/zoon/myid; dpkg --purge zoon 2>&1; cat /var/lib/zoon/myid`;
+    expect(await run(script)).toEndWith("\n2\n");
+  });
+
   const addAlternative = `mkdir -p /var/lib/zookeeper/version-2 "/srv/zk conf"
     echo dataDir=/var/lib/zookeeper > "/srv/zk conf/zoo.cfg"
     update-alternatives --install /etc/zookeeper/conf zookeeper-conf "/srv/zk conf" 50; ${writeId}`;
