@@ -45,12 +45,19 @@ export async function checkScripts(
     all.push([]);
     interpreter.beginScript();
     let withoutCommit: number | undefined;
+    let openQuoteLine: number | undefined;
     for (const [index, text] of lines.entries()) {
       const number = index + 1;
-      const { line, failure, hasOpenQuote } = await interpreter.runLine({ number, text });
+      const { line, failure, hasOpenQuote, lacksCommand } = await interpreter.runLine({ number, text });
       for (const message of shell.warnings.splice(0)) add(message, number);
-      // A failed commit refers to a line that has already been reported.
-      if (failure !== undefined && line.number === number) add(failure.message, number, true);
+      if (lacksCommand && openQuoteLine !== undefined) {
+        // It may be a line of a private key, so it is not shown.
+        add(`This is no command. It may belong to the open quote in line ${openQuoteLine}`, number, true);
+      } else if (failure !== undefined) {
+        // A failed commit refers to a line that has already been reported.
+        if (line.number === number) add(failure.message, number, true);
+        if (hasOpenQuote) openQuoteLine = number;
+      }
       // The next lines may be the rest of that word, which the errors of a run must not repeat.
       if (hasOpenQuote && !checkOnly) {
         hasSkippedLines = true;

@@ -322,6 +322,7 @@ export class Interpreter implements LineRunner {
       failure: described,
       foundNoServer,
       hasOpenQuote,
+      lacksCommand: statement.command === null,
     };
   }
 

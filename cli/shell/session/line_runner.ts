@@ -18,6 +18,8 @@ export interface Outcome {
   readonly foundNoServer?: boolean;
   /** True if the line has a quote that is not closed. The next lines may be data, so they must not run. */
   readonly hasOpenQuote?: boolean;
+  /** True if the line failed because it names no command. */
+  readonly lacksCommand?: boolean;
 }
 
 /**

@@ -276,6 +276,13 @@ test("--check goes on after a quote that is not closed, and the check before a r
   expect(await check(false)).toMatchObject([[{ line: 1 }]]);
 });
 
+test("--check does not show the further lines of a quote that is not closed", async () => {
+  const script = ['set /a "-----BEGIN KEY-----', "MIIEsecret", "key = secret", '-----END KEY-----"', "get"];
+  const [findings] = await checkScripts([script], commandTable, new Map());
+  const data = "This is no command. It may belong to the open quote in line 1";
+  expect(findings.map(({ message }) => message === data)).toEqual([false, true, true, true, false]);
+});
+
 test("a variable that the environment has is not advised with its value", async () => {
   process.env.DB_PASSWORD = "sesame";
   const { run, seen } = shellOn(fakeZooKeeper(new FakeTree()));
