@@ -60,7 +60,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/server/admin_options": unit("admin", "workers"),
   "src/replication/login_steps": unitFiles("replication/peer_logins"),
   "src/quorum/": [...unit("quorum"), ...unitFiles("pipeline/reconfig", "config/ensemble")],
-  "src/admin/": [...unit("admin"), ...e2e("admin/http")],
+  "src/admin/": [...unit("admin"), ...e2e("admin/http", "admin/close_session")],
   "src/tls/": [...unit("tls"), ...ofTls],
   "src/config/": unit("config", "auth"),
   "src/protocol/": unit("protocol", "auth", "pipeline", "serving", "replication"),
