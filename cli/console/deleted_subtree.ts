@@ -45,7 +45,7 @@ export async function printDeletedZnodes({ logs, snapshots }: ServerFiles): Prom
       roots,
       runs: [{ ...asked, session: BigInt.asIntN(64, BigInt(asked.session)) }],
       endZxid: asked.lastZxid,
-    })
+    }).znodes
     : loadLastDeletion(files, roots[0])?.znodes;
   if (znodes === undefined) throw failure(`The logs have no deletion of ${roots[0]}`);
   const output = new LineOutput();

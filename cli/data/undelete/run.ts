@@ -6,7 +6,7 @@ import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { chooseTargetData } from "../../lib/server_data/look_back/target_data.ts";
 import { findPastFiles, formatMoment } from "../../lib/server_data/look_back/load_moment.ts";
 import { checkLogEnd, loadCheckedMoment } from "../../lib/current_data/log_end.ts";
-import { writeOut } from "../../lib/kit/output.ts";
+import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import {
   ephemeralError,
   formatZxidBefore,
@@ -18,6 +18,7 @@ import { type OldZnodes, readOldTree } from "../../lib/subtrees/plans/restore_su
 import { readConnectionString } from "../../lib/connect/server_addresses.ts";
 import { readZnodeContent } from "../../lib/subtrees/tree_znodes.ts";
 import { requireValidPath } from "../../lib/kit/znode_path.ts";
+import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import type { UndeleteFlags } from "./command.ts";
 
@@ -61,11 +62,17 @@ async function loadDeleted(
       `The logs in ${files.dirs.logs} have no deletion of ${path}. Use --at to restore the state at a given time`,
     );
   }
-  const { deletion, znodes } = found;
+  const { deletion, znodes, deletedByOthers } = found;
   if (!json) {
     const session = sessionIdToHex(deletion.session);
     const deleted = deletion.isComplete ? "deleted" : "partly deleted";
     writeOut(`${showText(path)} was ${deleted} at ${formatMoment(deletion)} by session ${session}\n`);
+  }
+  if (deletedByOthers > 0) {
+    writeErr(
+      `Not restored: ${formatCount(deletedByOthers, "znode")} that other clients deleted meanwhile. ` +
+        `For the state from before the deletion began, add --at ${formatZxidBefore(deletion.firstZxid)}\n`,
+    );
   }
   return indexDeletedZnodes(znodes);
 }

@@ -8,7 +8,7 @@ import { noZnode } from "../../../src/tree/znode_store.ts";
 import { type Deletion, findLastDeletion } from "../server_data/look_back/deletion.ts";
 import { explainStorageErrors, loadZxid } from "../server_data/look_back/load_moment.ts";
 import { type PastFiles, replayUntil, requireNewestLog } from "../server_data/look_back/past.ts";
-import { findRemovals, type UndoneDeletes } from "./removals.ts";
+import { findRemovals, type Removals, type UndoneDeletes } from "./removals.ts";
 import { type CliError, failure } from "../kit/errors.ts";
 import { showText } from "../kit/text/show.ts";
 import { listAncestorPaths } from "./nested_paths.ts";
@@ -21,6 +21,11 @@ export interface DeletedZnode extends ZnodeContent {
   readonly czxid: Zxid;
 }
 
+export interface LoadedZnodes extends Pick<Removals, "deletedByOthers"> {
+  /** The removed znodes and their ancestors, without ephemerals. */
+  readonly znodes: DeletedZnode[];
+}
+
 /**
  * Finds out from the logs when a znode was last deleted, and loads what that deletion removed.
  *
@@ -31,21 +36,21 @@ export interface DeletedZnode extends ZnodeContent {
 export function loadLastDeletion(
   files: PastFiles,
   path: string,
-): { readonly deletion: Deletion; readonly znodes: DeletedZnode[] } | null {
+): LoadedZnodes & { readonly deletion: Deletion } | null {
   const { disk, dirs } = files;
   const deletion = explainStorageErrors(files, () => findLastDeletion({ disk, directory: dirs.logs, path }));
   if (deletion === null) return null;
   explainStorageErrors(files, () => requireNewestLog(files));
   if (deletion.isEnd) throw ephemeralError(path);
   const { runs, isComplete, zxid, firstZxid, deletedLater } = deletion;
-  const znodes = loadDeletedZnodes(files, { roots: [path], runs, endZxid: isComplete ? zxid : Infinity });
-  const paths = new Set(znodes.map(({ relativePath }) => relativePath));
+  const loaded = loadDeletedZnodes(files, { roots: [path], runs, endZxid: isComplete ? zxid : Infinity });
+  const paths = new Set(loaded.znodes.map(({ relativePath }) => relativePath));
   if (!paths.has(path)) {
     if (isComplete) throw ephemeralError(path);
     return null;
   }
   const [laterPath, laterZxid] = [...deletedLater].findLast(([each]) => paths.has(each)) ?? [];
-  if (laterZxid === undefined) return { deletion, znodes };
+  if (laterZxid === undefined) return { deletion, ...loaded };
   const [whole, part] = [path, laterPath!].map((each) => showText(each));
   throw failure(
     `${part} was created and deleted again after the deletion of ${whole}, so there are two states. ` +
@@ -55,16 +60,12 @@ export function loadLastDeletion(
   );
 }
 
-/**
- * Loads the tree once, and replays the log through the deletes.
- *
- * @returns The removed znodes and their ancestors, without ephemerals. @throws {CliError}
- */
-export function loadDeletedZnodes(files: PastFiles, deletes: UndoneDeletes): DeletedZnode[] {
-  const removals = explainStorageErrors(files, () => findRemovals(files, deletes));
+/** Loads the tree once, and replays the log through the deletes. @throws {CliError} */
+export function loadDeletedZnodes(files: PastFiles, deletes: UndoneDeletes): LoadedZnodes {
+  const { removals, deletedByOthers } = explainStorageErrors(files, () => findRemovals(files, deletes));
   const pathsByTxn = Map.groupBy(removals.keys(), (path) => removals.get(path)!);
   const zxids = [...pathsByTxn.keys()].sort((one, other) => one - other);
-  if (zxids.length === 0) return [];
+  if (zxids.length === 0) return { znodes: [], deletedByOthers };
   const tree = loadZxid(files, zxids[0] - 1, `zxid ${formatZxidBefore(zxids[0])}`);
   const znodes = new Map<string, DeletedZnode>();
   const read = (path: string): boolean => {
@@ -80,7 +81,7 @@ export function loadDeletedZnodes(files: PastFiles, deletes: UndoneDeletes): Del
     }
   };
   explainStorageErrors(files, () => replayUntil(files, tree, zxids.at(-1)!, beforeTxn));
-  return [...znodes.values()];
+  return { znodes: [...znodes.values()], deletedByOthers };
 }
 
 /** Orders deleted znodes for a restore. A subtree is empty if nothing in it was removed. */

@@ -8,7 +8,7 @@ import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { failure } from "../kit/errors.ts";
 import { listAncestorPaths } from "./nested_paths.ts";
 import type { DeleteRun } from "../server_data/look_back/deletion.ts";
-import { listTxnChanges } from "../server_data/look_back/history.ts";
+import { hasBytes, listTxnChanges } from "../server_data/look_back/history.ts";
 import type { PastFiles } from "../server_data/look_back/past.ts";
 
 /** The deletes to undo. */
@@ -20,30 +20,40 @@ export interface UndoneDeletes {
   readonly endZxid: Zxid;
 }
 
+export interface Removals {
+  /** For each path, the txn that removed the znode. An ancestor that was never deleted is left out. */
+  readonly removals: Map<string, Zxid>;
+  /** How many znodes of the subtrees stay deleted, since other clients deleted them meanwhile. */
+  readonly deletedByOthers: number;
+}
+
 /**
  * Finds the znodes that come back if deletes are undone: those that the deletes removed, and their ancestors.
  * If a path was created again and deleted again, the last delete decides.
  *
- * @returns For each path, the txn that removed the znode. An ancestor that was never deleted is left out.
  * @throws {CliError} If the logs end before the deletes do. @throws {CorruptLogError | DiskError}
  */
-export function findRemovals(files: PastFiles, { roots, runs, endZxid }: UndoneDeletes): Map<string, Zxid> {
+export function findRemovals(files: PastFiles, deletes: UndoneDeletes): Removals {
+  const { roots, runs, endZxid } = deletes;
   const rootSet = new Set(roots);
   const removals = new Map<string, Zxid>();
   /** The next delete of each ancestor of a removed znode, by anybody; null until there is one. */
   const ancestors = new Map<string, Zxid | null>();
   const ephemerals = new Set<string>();
-  const fromZxid = Math.min(...runs.map(({ firstZxid }) => firstZxid));
-  for (const { header: { clientId, zxid }, kind, path, txn } of readChangesFrom(files, fromZxid, endZxid)) {
+  const byOthers = new Set<string>();
+  for (const { header: { clientId, zxid }, kind, path, txn } of readChangesSince(files, deletes)) {
     if ("ephemeral" in txn && txn.ephemeral) ephemerals.add(path);
     if (kind !== "delete" || ephemerals.delete(path)) continue;
     if (ancestors.get(path) === null) ancestors.set(path, zxid);
+    const above = listAncestorPaths(path);
+    if (!rootSet.has(path) && !above.some((each) => rootSet.has(each))) continue;
     if (runs.some((run) => run.session === clientId && run.firstZxid <= zxid && zxid <= run.lastZxid)) {
-      const above = listAncestorPaths(path);
-      if (!rootSet.has(path) && !above.some((each) => rootSet.has(each))) continue;
       removals.set(path, zxid);
       for (const each of above) ancestors.set(each, null);
-    } else if (zxid <= endZxid && clientId !== noSession) removals.delete(path);
+    } else if (zxid <= endZxid && clientId !== noSession) {
+      removals.delete(path);
+      byOthers.add(path);
+    }
   }
   for (const path of [...removals.keys()]) {
     for (const each of listAncestorPaths(path)) {
@@ -51,25 +61,29 @@ export function findRemovals(files: PastFiles, { roots, runs, endZxid }: UndoneD
       if (zxid !== null && !removals.has(each)) removals.set(each, zxid);
     }
   }
-  return removals;
+  return { removals, deletedByOthers: byOthers.difference(removals).size };
 }
 
-/** Reads to the end of the logs, or to a gap after `neededZxid`. */
-function* readChangesFrom({ disk, dirs }: PastFiles, fromZxid: Zxid, neededZxid: Zxid) {
+/** Reads from the first delete to the end of the logs, or to a gap after the deletes. */
+function* readChangesSince({ disk, dirs }: PastFiles, { roots, runs, endZxid }: UndoneDeletes) {
+  const fromZxid = Math.min(...runs.map(({ firstZxid }) => firstZxid));
+  // A txn that concerns a root or one of its ancestors contains the first name of its path.
+  const tops = [...new Set(roots.map((root) => root.split("/", 2).join("/")))].map((top) => Buffer.from(top));
   using reader = new LogReader({ disk, directory: dirs.logs, fromZxid, gapless: true, logger: silentLogger });
   let lastZxid = fromZxid - 1;
   try {
     while (reader.next()) {
+      lastZxid = reader.zxid;
+      if (!tops.some((top) => hasBytes(reader.bytes, reader.start, reader.end, top))) continue;
       const fields = new JuteReader(reader.bytes, reader.start, reader.end);
       const header = decodeTxnHeader(fields);
-      lastZxid = header.zxid;
       for (const change of listTxnChanges(decodeTxnBody(header.type, fields))) yield { header, ...change };
     }
   } catch (error) {
-    if (!(error instanceof MissingTxnsError && error.before >= neededZxid)) throw error;
+    if (!(error instanceof MissingTxnsError && error.before >= endZxid)) throw error;
   }
   // The zxid with which an epoch begins has no txn.
-  if (lastZxid < neededZxid && neededZxid !== Infinity && counterOf(neededZxid) > 0) {
+  if (lastZxid < endZxid && endZxid !== Infinity && counterOf(endZxid) > 0) {
     throw failure(
       `The logs in ${dirs.logs} end before the deletion does. Nothing was written. ` +
         "Try again when that server has caught up, or run zoon undelete with another server's data",

@@ -104,7 +104,7 @@ export function* listTxnChanges(txn: TxnBody): Generator<Omit<ZnodeChange, "head
 }
 
 /** @returns True if `bytes[start, end)` contains the wanted bytes. */
-function hasBytes(bytes: Uint8Array, start: number, end: number, wanted: Uint8Array): boolean {
+export function hasBytes(bytes: Uint8Array, start: number, end: number, wanted: Uint8Array): boolean {
   const first = wanted[0];
   const last = end - wanted.length;
   for (let at = bytes.indexOf(first, start); at >= 0 && at <= last; at = bytes.indexOf(first, at + 1)) {

@@ -107,6 +107,22 @@ test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
   },
 );
 
+test("what another client deleted meanwhile is counted, and the advice restores it", async () => {
+  for (const name of ["", "/a", "/b", "/c"]) await zk.create(`/shared${name}`, "old");
+  const whole = await readAll("/shared");
+  await using other = await connect(server.address);
+  await zk.delete("/shared/a");
+  await other.delete("/shared/b");
+  await zk.delete("/shared/c");
+  await zk.delete("/shared");
+  const args = ["undelete", "/shared", "-s", server.address, "--data-dir", server.dataDir];
+  const { err } = await runZoon(args);
+  expect(err).toContain("Not restored: 1 znode that other clients deleted meanwhile");
+  expect(await zk.exists("/shared/b")).toBeNull();
+  await runZoon([...args, ...err.match(/--at \w+/)![0].split(" ")]);
+  expect(await readAll("/shared")).toEqual(whole);
+});
+
 test("a deleteall that another one has finished is undone with it", async () => {
   for (const name of "abcdef") await zk.create(`/twice/${name}`, name, { parents: true });
   const before = await readAll("/twice");
