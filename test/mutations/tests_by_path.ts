@@ -73,6 +73,7 @@ export const testsByPath: Readonly<Record<string, readonly string[] | null>> = {
   "src/consensus/": ["test/unit/consensus/", "test/unit/replication/", ...simulator],
   "src/replication/": ["test/unit/replication/", ...simulator, "test/unit/serving/"],
   "src/server/": ["test/unit/server/", "test/unit/workers/", ...simulator, "test/unit/serving/"],
+  "src/serving/client_sessions": [...e2e("admin/close_session"), ...ofClients],
   "src/serving/": ofClients,
   "src/session/": ["test/unit/session/", ...ofClients],
   "src/watch/": ["test/unit/watch/", ...ofClients],
