@@ -96,6 +96,16 @@ test("the session of a paused client lasts while it reads its replies, and ends 
   );
 });
 
+test("a client that has read its replies and is silent is not blamed for them", () => {
+  const server = new SmallServer();
+  server.session(4000);
+  using log = spyOn(silentLogger, "info");
+  server.pass(6000, () => {});
+  expect(log.mock.calls.map(([message]) => message)).toContain(
+    "Session expired: nothing was heard from its client in time",
+  );
+});
+
 test("a slow reader goes on when its socket is empty, also if the server learns that before the drain", () => {
   const server = new SmallServer();
   const client = server.withUnsent(limits.outboundBytesPause + 1);

@@ -300,6 +300,18 @@ describe("a full disk", () => {
     }
     expect(bench.tree.store.findPath("/e")).toBe(noZnode);
   });
+
+  test("is reported to an operator who ends a session", () => {
+    const bench = new HubBench();
+    bench.session().request(1, OpCode.create, createBody("/e", 1));
+    bench.settle();
+    const { store } = bench.tree;
+    const ends: string[] = [];
+    bench.hub.clients.expireNow(store.ownerOf(store.findPath("/e")), {}, (end) => ends.push(end));
+    bench.endTurn();
+    bench.refuse();
+    expect(ends).toEqual(["refused"]);
+  });
 });
 
 describe("limits", () => {
