@@ -41,7 +41,7 @@ export async function readParentAcl(client: ZooKeeper, parent: string): Promise<
  *
  * @param remedy How to name an ACL in the calling command, to follow "or".
  * @returns The parent's ACL, for a new child. If the session may not see all of it, the open ACL.
- * @throws {CliError} If the session may not see all of an ACL that protects something.
+ * @throws {CliError} If the session may not see all of it, unless everybody has `cdrw`.
  */
 export function copyParentAcl(
   parent: string,
@@ -52,7 +52,7 @@ export function copyParentAcl(
   if (parentAcl !== "hidden") {
     const acl = withoutOwnEntries(parentAcl);
     if (!hasHiddenHash(acl)) return acl;
-    if (countsAsOpen(acl)) return openAcl;
+    if ((sumPublicPerms(acl) | Perms.admin) === Perms.all) return openAcl;
   }
   const problem = "the server shows it in full only with the admin permission. Log in with --auth or addauth";
   throw refuse(parent, path, `${problem}, or ${remedy}`, "NOAUTH");

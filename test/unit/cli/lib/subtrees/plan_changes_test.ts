@@ -403,11 +403,15 @@ describe("ACLs without --acls", () => {
   );
 
   test("a directory is open below a parent that hides only its administrator's hash", async () => {
-    const server = await new ImportServer().plant({ "/app": ["", `${ci},world:anyone:cdrw`] });
+    const server = await new ImportServer().plant({
+      "/app": ["", `${ci},world:anyone:cdrw`],
+      "/kept": ["", `${ci},world:anyone:crw`],
+    });
     const directory = makeTempDir();
     writeFileSync(join(directory, "a"), "1");
     expect((await server.run(`import /app/x ${directory}`)).code).toBe(0);
     expect(server.read()["/app/x/a"]).toEqual(["1"]);
+    expect((await server.run(`import /kept/x ${directory}`)).err).toContain("only with the admin permission");
   });
 });
 
