@@ -8,7 +8,7 @@ import { noZnode } from "../../../src/tree/znode_store.ts";
 import { type Deletion, findLastDeletion } from "../server_data/look_back/deletion.ts";
 import { explainStorageErrors, loadZxid } from "../server_data/look_back/load_moment.ts";
 import { type PastFiles, replayUntil, requireNewestLog } from "../server_data/look_back/past.ts";
-import { findRemovals, type Removals, type UndoneDeletes } from "./removals.ts";
+import { findRemovals, type UndoneDeletes } from "./removals.ts";
 import { type CliError, failure } from "../kit/errors.ts";
 import { showText } from "../kit/text/show.ts";
 import { listAncestorPaths } from "./nested_paths.ts";
@@ -21,9 +21,11 @@ export interface DeletedZnode extends ZnodeContent {
   readonly czxid: Zxid;
 }
 
-export interface LoadedZnodes extends Pick<Removals, "deletedByOthers"> {
+export interface LoadedZnodes {
   /** The removed znodes and their ancestors, without ephemerals. */
   readonly znodes: DeletedZnode[];
+  /** How many further znodes the subtrees had before, which other clients deleted meanwhile. */
+  readonly deletedByOthers: number;
 }
 
 /**
@@ -62,11 +64,13 @@ export function loadLastDeletion(
 
 /** Loads the tree once, and replays the log through the deletes. @throws {CliError} */
 export function loadDeletedZnodes(files: PastFiles, deletes: UndoneDeletes): LoadedZnodes {
-  const { removals, deletedByOthers } = explainStorageErrors(files, () => findRemovals(files, deletes));
+  const { removals, byOthers } = explainStorageErrors(files, () => findRemovals(files, deletes));
   const pathsByTxn = Map.groupBy(removals.keys(), (path) => removals.get(path)!);
   const zxids = [...pathsByTxn.keys()].sort((one, other) => one - other);
-  if (zxids.length === 0) return { znodes: [], deletedByOthers };
+  if (zxids.length === 0) return { znodes: [], deletedByOthers: 0 };
   const tree = loadZxid(files, zxids[0] - 1, `zxid ${formatZxidBefore(zxids[0])}`);
+  const deletedByOthers = [...byOthers].map((path) => tree.store.findPath(path))
+    .filter((ref) => ref !== noZnode && !tree.isEphemeral(ref)).length;
   const znodes = new Map<string, DeletedZnode>();
   const read = (path: string): boolean => {
     const ref = tree.store.findPath(path);

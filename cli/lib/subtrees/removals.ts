@@ -23,8 +23,8 @@ export interface UndoneDeletes {
 export interface Removals {
   /** For each path, the txn that removed the znode. An ancestor that was never deleted is left out. */
   readonly removals: Map<string, Zxid>;
-  /** How many znodes of the subtrees stay deleted, since other clients deleted them meanwhile. */
-  readonly deletedByOthers: number;
+  /** The paths in the subtrees that stay deleted, since other clients deleted them meanwhile. */
+  readonly byOthers: Set<string>;
 }
 
 /**
@@ -61,7 +61,7 @@ export function findRemovals(files: PastFiles, deletes: UndoneDeletes): Removals
       if (zxid !== null && !removals.has(each)) removals.set(each, zxid);
     }
   }
-  return { removals, deletedByOthers: byOthers.difference(removals).size };
+  return { removals, byOthers: byOthers.difference(removals) };
 }
 
 /** Reads from the first delete to the end of the logs, or to a gap after the deletes. */

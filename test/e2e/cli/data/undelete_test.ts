@@ -111,8 +111,10 @@ test("what another client deleted meanwhile is counted, and the advice restores 
   for (const name of ["", "/a", "/b", "/c"]) await zk.create(`/shared${name}`, "old");
   const whole = await readAll("/shared");
   await using other = await connect(server.address);
+  await other.create("/shared/lock", "", { mode: "ephemeral" });
   await zk.delete("/shared/a");
-  await other.delete("/shared/b");
+  await other.create("/shared/new");
+  for (const name of ["b", "lock", "new"]) await other.delete(`/shared/${name}`);
   await zk.delete("/shared/c");
   await zk.delete("/shared");
   const args = ["undelete", "/shared", "-s", server.address, "--data-dir", server.dataDir];
