@@ -303,12 +303,15 @@ describe("a full disk", () => {
 
   test("is reported to an operator who ends a session", () => {
     const bench = new HubBench();
-    bench.session().request(1, OpCode.create, createBody("/e", 1));
+    const client = bench.open();
+    client.connect({ timeoutMs: 4000 });
     bench.settle();
-    const { store } = bench.tree;
+    const { sessionId } = connectAnswer(client.takeFrames()[0]);
     const ends: string[] = [];
-    bench.hub.clients.expireNow(store.ownerOf(store.findPath("/e")), {}, (end) => ends.push(end));
+    bench.hub.turn.begin();
+    bench.hub.clients.expireNow(sessionId, {}, (end) => ends.push(end));
     bench.endTurn();
+    expect(ends).toEqual([]);
     bench.refuse();
     expect(ends).toEqual(["refused"]);
   });
