@@ -47,8 +47,10 @@ test("Apache's shell with -r", async () => {
   await zkCli.heard(/\bfirst$/m);
   await survivor.heal();
   await zkCli.heard(/state:SyncConnected/);
-  zkCli.say("set /ro second", "get /ro");
+  zkCli.say("set /ro second");
+  // Another thread prints the event, so an answer could come before it.
   await zkCli.heard(/type:NodeDataChanged path:\/ro/);
+  zkCli.say("get /ro");
   await zkCli.heard(/\bsecond$/m);
 });
 
