@@ -75,6 +75,19 @@ export function filesOf({ home }: Member): Record<string, string> {
   return Object.fromEntries(names.map((name) => [name, read(name)]));
 }
 
+/**
+ * Waits until a server's files name the configuration, and no proposed one. It writes them in the background.
+ *
+ * @returns What {@linkcode filesOf} finds then.
+ */
+export function filesOnceStored(member: Member, config: string): Promise<Record<string, string>> {
+  return until(`server ${member.id} to store ${config}`, () => {
+    const files = filesOf(member);
+    const isCommitted = files["zoo.cfg"].includes(`zoo.cfg.dynamic.${versionOf(config)}\n`);
+    return isCommitted && !("zoo.cfg.dynamic.next" in files) && files;
+  });
+}
+
 export function textOf({ data }: NodeData): string {
   return new TextDecoder().decode(data ?? new Uint8Array());
 }

@@ -18,6 +18,7 @@ import { until } from "../kit/wait.ts";
 import {
   configAt,
   filesOf,
+  filesOnceStored,
   knows,
   lineOf,
   listOf,
@@ -62,10 +63,7 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
       for (const server of servers.members) {
         await knows(server, config);
         const dynamic = `zoo.cfg.dynamic.${versionOf(config)}`;
-        const files = await until("the files to be written", () => {
-          const found = filesOf(server);
-          return found["zoo.cfg"].includes(dynamic) && !("zoo.cfg.dynamic.next" in found) ? found : undefined;
-        });
+        const files = await filesOnceStored(server, config);
         expect(Object.keys(files).sort()).toEqual(["zoo.cfg", "zoo.cfg.bak", dynamic]);
         expect(files[dynamic].trimEnd()).toBe(lines.sort().join("\n"));
         expect(files["zoo.cfg"]).toContain(

@@ -4,7 +4,15 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { connect, ConnectionLossError } from "../../../mod.ts";
 import { freePort } from "../../../src/local_ensemble/free_port.ts";
-import { lineOf, listOf, reconfigCfg, startJoining, superClient } from "../../interop/reconfig_checks.ts";
+import {
+  filesOnceStored,
+  lineOf,
+  listOf,
+  reconfigCfg,
+  startJoining,
+  superClient,
+  textOf,
+} from "../../interop/reconfig_checks.ts";
 import { testReconfiguration } from "../../interop/reconfig_suite.ts";
 import { alike, withEnsemble } from "../../kit/processes/ensemble.ts";
 import { runZoon } from "../../kit/processes/zoon.ts";
@@ -18,7 +26,8 @@ test("an observer without a log is no source of backups, and loses nothing as th
     const leader = await ensemble.start();
     await using client = await superClient(ensemble.members.filter((member) => member !== leader));
     const fourth = await startJoining(ensemble, "zoon", "observer");
-    await client.reconfig({ joining: `server.4=${lineOf(fourth, "observer")}` });
+    const joined = await client.reconfig({ joining: `server.4=${lineOf(fourth, "observer")}` });
+    await filesOnceStored(fourth, textOf(joined));
     await client.create("/unlogged");
 
     const { zooCfg, home } = fourth;
@@ -34,7 +43,8 @@ test("an observer without a log is no source of backups, and loses nothing as th
         .toMatchObject({ code: 1, err: refusal });
     }
 
-    await client.reconfig({ joining: `server.4=${lineOf(fourth)}` });
+    const promoted = await client.reconfig({ joining: `server.4=${lineOf(fourth)}` });
+    await filesOnceStored(fourth, textOf(promoted));
     await fourth.serves("follower");
     await client.create("/logged");
     // The connection may end with the leader, before the reply.
