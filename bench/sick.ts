@@ -4,6 +4,7 @@
  */
 import { Option } from "@commander-js/extra-typings";
 import { formatMarkdownTable } from "../cli/bench/report/formats.ts";
+import { ensureApache } from "../test/interop/apache_install.ts";
 import { alike, createEnsemble, sampleCfg, startLedBy } from "../test/kit/processes/ensemble.ts";
 import { othersThan } from "../test/kit/processes/leader_faults.ts";
 import { benchCommand, runBench } from "./command.ts";
@@ -48,6 +49,8 @@ const options = benchCommand("bench:sick", about, Object.keys(failures))
     new Option("--side <name>", "only this product").choices(["zoon", "apache"] as const).conflicts("write"),
   )
   .option("--logs", "print the servers' logs after each failure").parse().opts();
+// Nothing can be downloaded in the new namespaces.
+if (options.side !== "zoon") ensureApache("3.9");
 enterOwnNamespaces();
 await runBench("bench:sick", options, async (rig) => {
   preload(rig.directory("preload"));

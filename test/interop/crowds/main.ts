@@ -8,8 +8,9 @@
 import { writeFileSync } from "node:fs";
 import { alike, createEnsemble, type Member, sampleCfg } from "../../kit/processes/ensemble.ts";
 import { runProcessSync } from "../../kit/processes/process.ts";
-import type { Flavor } from "../../kit/processes/server.ts";
+import { apacheVersionOf, type Flavor } from "../../kit/processes/server.ts";
 import { WireSession } from "../../wire/session.ts";
+import { ensureApache } from "../apache_install.ts";
 import { flavors } from "../target.ts";
 import { crowds } from "./crowds.ts";
 import type { Crowd, CrowdStage } from "./stage.ts";
@@ -93,6 +94,8 @@ if (!flavors.includes(flavor) || !chosen.every((name) => name in crowds)) {
   process.exit(2);
 }
 if (process.env[insideVariable] === undefined) {
+  // Nothing can be downloaded in the new namespace.
+  if (flavor !== "zoon") ensureApache(apacheVersionOf(flavor));
   const script = 'ip link set lo mtu 1500 up && exec "$@"';
   const command = [...unshare("--net"), "sh", "-c", script, "sh", ...process.argv];
   process.exit(runProcessSync(command, { env: { [insideVariable]: "1" }, output: "inherit" }).code);

@@ -12,6 +12,10 @@ import { patientMs, zoonBinary } from "./zoon.ts";
 
 export type Flavor = "zoon" | `apache-${ApacheVersion}`;
 
+export function apacheVersionOf(flavor: Exclude<Flavor, "zoon">): ApacheVersion {
+  return flavor.slice("apache-".length) as ApacheVersion;
+}
+
 export interface ServerOptions {
   /** Default: "zoon". Apache is installed on demand. */
   readonly flavor?: Flavor;
@@ -118,7 +122,7 @@ export function buildApacheCommand(
   { properties, heapMb }: Pick<ServerOptions, "properties" | "heapMb">,
   isQuickStart = heapMb === undefined,
 ): string[] {
-  const { classpath } = ensureApache(flavor.slice("apache-".length) as ApacheVersion);
+  const { classpath } = ensureApache(apacheVersionOf(flavor));
   const defines = Object.entries({
     "java.net.preferIPv4Stack": "true",
     // Without it, the digests of paths depend on the locale (DigestCalculator).
