@@ -51,7 +51,8 @@ test("a client is served while hundreds of others shake hands", async () => {
 });
 
 async function countRepliesAmidHandshakes(zk: ZooKeeper, port: number): Promise<number> {
-  const clients = 500;
+  // Also on a busy machine, the last one must be in before the server ends its handshake, after 10 s.
+  const clients = 200;
   let handshakes = 0;
   /** How many handshakes were over at each reply. */
   const replies: number[] = [];
