@@ -1,6 +1,6 @@
 /** Servers to measure: Zoon's and Apache's, with the same zoo.cfg, one or an ensemble. */
 import { spawnSync } from "node:child_process";
-import { readSystemFile } from "../src/io/process/system_file.ts";
+import { readMemoryBytes } from "../cli/bench/server_memory.ts";
 import { freePort } from "../src/local_ensemble/free_port.ts";
 import { alike, createEnsemble, sampleCfg } from "../test/kit/processes/ensemble.ts";
 import type { ApacheVersion } from "../test/interop/apache_install.ts";
@@ -139,9 +139,5 @@ export async function readyMs(rig: Rig, binary: string, words: string): Promise<
  * @returns Resident memory of a process in MB; NaN if unknown.
  */
 export function memoryMb(pid: number, field = "VmRSS"): number {
-  return Number(
-    new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(readSystemFile(`/proc/${pid}/status`))?.[1],
-  ) *
-    1024 /
-    1e6;
+  return readMemoryBytes(pid, field) / 1e6;
 }

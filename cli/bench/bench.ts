@@ -5,6 +5,7 @@ import { formatDuration } from "../lib/kit/text/quantities.ts";
 import { BenchTree } from "./bench_tree.ts";
 import type { Interruption } from "./interruption.ts";
 import type { LeaderPlacement } from "./leader_placement.ts";
+import { listNeededZnodes } from "./load/layout.ts";
 import { causesFsyncs } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { Written } from "./load/written.ts";
@@ -178,8 +179,8 @@ export class Bench {
 }
 
 /** @returns A key that is the same for loads that can share their znodes. */
-function buildTreeKey({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): string {
-  return [keyCount, valueBytesMin, valueBytesMax].join();
+function buildTreeKey(load: LoadPlan): string {
+  return [listNeededZnodes(load).has("keys") && load.keyCount, load.valueBytesMin, load.valueBytesMax].join();
 }
 
 function warnAboutUnrelatedServers(

@@ -22,8 +22,8 @@ import { quoteForShell } from "../lib/kit/text/shell_word.ts";
 import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
 import { awaitWithTimeout } from "../lib/kit/await_with_timeout.ts";
 import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
-import { keyPath, listDirectories } from "./load/layout.ts";
-import { getOperation, needsKeys } from "./load/operations.ts";
+import { keyPath, listDirectories, listNeededZnodes } from "./load/layout.ts";
+import { getOperation } from "./load/operations.ts";
 import { findAddedWaitMs, type LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
 import type { Target } from "./target.ts";
@@ -119,10 +119,10 @@ export class BenchTree {
   /** Creates the znodes of the load. @throws {CliError} If creating fails or the signal aborts. */
   async fill(signal: AbortSignal, onProgress: (part: number) => void): Promise<void> {
     const { mix, keyCount, depth, valueBytesMin, valueBytesMax, seed } = this.#load;
-    const operations = mix.map(({ operation }) => operation);
-    const directories = listDirectories(this.path, operations, this.#load);
-    const keys = [...Array(operations.some(needsKeys) ? keyCount : 0).keys()];
-    const dataBytes = valueBytesMax * Math.max(...operations.map((name) => getOperation(name).values));
+    const directories = listDirectories(this.path, this.#load);
+    const keys = [...Array(listNeededZnodes(this.#load).has("keys") ? keyCount : 0).keys()];
+    const dataBytes = valueBytesMax *
+      Math.max(Math.sign(keys.length), ...mix.map(({ operation }) => getOperation(operation).values));
     // One flag for each key, then for each directory.
     const isMade = new Uint8Array(keys.length + directories.length);
     let made = 0;

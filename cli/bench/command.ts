@@ -14,6 +14,7 @@ Examples:
   $ zoon bench --servers 3+2,2+3 --network-delay 30ms --mix set
   $ zoon bench --servers 3 --vary forceSync=yes,no --mix set --rate 300
   $ zoon bench --servers 3 --fault kill:leader@3s
+  $ zoon bench --servers 3 --connections 2k --keys 10k --watches 100 --rate 500
   $ zoon bench --mix lock --connections 2,10,50
   $ zoon bench -s old:2181 --against new:2181 --fail-if-slower 10%`;
 

@@ -8,11 +8,11 @@ import {
   mayBeCatchingUp,
 } from "./estimates.ts";
 import { pluralizeOperations } from "./goal.ts";
-import { causesFsyncs } from "./load/operations.ts";
+import { causesFsyncs, refreshRow } from "./load/operations.ts";
 import { computePauseDoubt } from "./outage.ts";
-import { appendVerb } from "./report/names.ts";
+import { appendVerb, getSubject, type Named } from "./report/names.ts";
 import { formatRatio } from "./report/numbers.ts";
-import type { SavedResult, SavedRun } from "./saved_run.ts";
+import { countStale, listRows, type SavedResult, type SavedRun } from "./saved_run.ts";
 import { computeSpread, meanOf, medianOf, splitEvenly, type Spread } from "./statistics.ts";
 
 /** How variants are compared. */
@@ -38,11 +38,7 @@ export interface Rounds {
 }
 
 /** The measurements of one variant. `results` has one entry per round. */
-export interface Side extends SavedRun {
-  /** Name in words, which can follow "with": `3 servers`, or `fsyncs 2 ms slower`. */
-  readonly name: string;
-  /** Name as the subject of a sentence, such as `servers with fsyncs 2 ms slower` (default: `name`). */
-  readonly subject?: string;
+export interface Side extends SavedRun, Named {
   /** Label in the table, such as `3`. */
   readonly label: string;
   /** The result of all rounds together. Tables, charts and sentences all show these figures. */
@@ -55,8 +51,9 @@ export interface Side extends SavedRun {
   readonly failure?: string;
 }
 
-export function getSubject({ name, subject = name }: Side): string {
-  return subject;
+/** @returns The stale cache entries in all rounds, also those of the warm-up; null if none was compared. */
+export function countStaleEntries({ warmUps = [], results }: Side): number | null {
+  return countStale([...warmUps, ...results]);
 }
 
 /** One figure of an operation, for the first variant (A) and another one (B). */
@@ -117,8 +114,10 @@ const oldTimerMs = 1;
 /** @returns 0 if the result has no samples of the figure. */
 export function readFigure(result: SavedResult, name: Method["figure"] | "p99Ms", operation = "all"): number {
   if (name === "highestRate" || name === "pauseMs") return result[name] ?? 0;
-  const { all, operations } = result;
-  return (operation === "all" ? all : operations.find((each) => each.operation === operation))?.[name] ?? 0;
+  const row = operation === "all"
+    ? result.all
+    : listRows(result).find((each) => each.operation === operation);
+  return row?.[name] ?? 0;
 }
 
 /** @returns Each later variant's comparison with the first variant; null if either lacks the figure. */
@@ -159,7 +158,8 @@ function comparePair(
     return { ratios, figure: { a: totals[0], b: totals[1], bToA: totals[1] / totals[0], ...spreads } };
   };
   const names = Object.keys(sides[0].parameters.mix);
-  const comparison = (names.length > 1 ? [...names, "all"] : names).map((operation) => ({
+  const refreshes = sides.every(({ total }) => total.refreshes?.count) ? [refreshRow] : [];
+  const comparison = [...names, ...names.length > 1 ? ["all"] : [], ...refreshes].map((operation) => ({
     operation,
     opsPerSecond: read(operation, "opsPerSecond")?.figure ?? null,
     p50Ms: read(operation, "p50Ms")?.figure ?? null,
@@ -170,9 +170,8 @@ function comparePair(
   const hasParts = !tookTurns || (a.length === 1 && source === "against" && figure !== "highestRate");
   const { mix, rate } = sides[0].parameters;
   // Saved runs are also compared by operation: one may be clearly slower while the total rate is uncertain.
-  const operations = names.length > 1 && (figure === "p50Ms" || !tookTurns)
-    ? names.toSorted((one, other) => mix[other] - mix[one])
-    : [];
+  const rows = [...names.toSorted((one, other) => mix[other] - mix[one]), ...refreshes];
+  const operations = rows.length > 1 && (figure === "p50Ms" || !tookTurns) ? rows : [];
   const wanted = [
     { figure, operation: "all" },
     ...operations.map((operation) => ({ figure: "p50Ms" as const, operation })),
@@ -252,7 +251,7 @@ function describeDifference(
   requests: string,
 ) {
   const sorted = ratio > 1 ? sides.toReversed() : sides;
-  const [more, less] = sorted.map(getSubject);
+  const [more, less] = [sorted[0], getSubject(sorted[1])];
   const [factor, from, to] = ratio > 1 ? [ratio, low, high] : [1 / ratio, 1 / high, 1 / low];
   // A narrow interval needs a second decimal.
   const format = (value: number) => formatRatio(value, factor < 2 && to / from < 1.15 ? 1 : factor);

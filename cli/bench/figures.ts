@@ -62,6 +62,14 @@ export const rateFigure: Figure<"opsPerSecond"> = {
 /** Figures for a group of requests: one operation, one phase of a fault, or all requests. */
 export const requestFigures = [rateFigure, ...latencyFigures];
 
+/** The cache entries that were older than their znodes at the end. */
+export const staleFigure: Figure<"stale"> = {
+  name: "stale",
+  csv: "stale",
+  title: "stale entries",
+  format: formatInteger,
+};
+
 /** Figures that describe a whole round. Not every figure applies to every round. */
 export const roundFigures = [
   // The highest rate that a search found; 0 if no rate met the goal.

@@ -7,10 +7,11 @@ import type { FlagRows } from "../lib/kit/command_line/flag_rows.ts";
 export function warnAboutUnusedFlags(flags: BenchFlags, mix: readonly MixPart[]): string[] {
   const operations = mix.map(({ operation }) => operation);
   const { inFlight, valueSize, keys, distribution, depth } = flags;
+  const hasCaches = flags.watches?.some(Boolean);
   const unused = {
     ...operations.some(mustRunAlone) && { "in-flight": inFlight?.some((count) => count > 1) },
-    ...!operations.some(hasValues) && { "value-size": valueSize },
-    ...!operations.some(needsKeys) && { keys, distribution, depth },
+    ...!hasCaches && !operations.some(hasValues) && { "value-size": valueSize },
+    ...!operations.some(needsKeys) && { distribution, ...!hasCaches && { keys, depth } },
   };
   const remarks = Object.entries(unused).filter(([, value]) => value).map(([flag]) =>
     `--${flag} has no effect on --mix ${operations.join()}.` +

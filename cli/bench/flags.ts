@@ -12,7 +12,7 @@ import {
 import { warnOnce } from "../lib/kit/output.ts";
 import { findTimeWarning } from "../lib/kit/command_line/value_warnings.ts";
 import { votersMax } from "../lib/local_ensemble/ensemble_limits.ts";
-import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
+import { type MixPart, operationNames, parseMix, refreshRow } from "./load/operations.ts";
 import { sumOf } from "./statistics.ts";
 import type { Value } from "../lib/kit/command_line/flag_rows.ts";
 
@@ -42,14 +42,14 @@ function parseValueSize(text: string): number {
   return digits === undefined || (unit === undefined && !Number.isInteger(bytes)) ? -1 : Math.round(bytes);
 }
 
-/** @returns A parser of whole numbers from 1 to `max`, such as `500`, `2.5k` or `1m`; k means 1000. */
-export function createCountParser(max: number): (text: string) => number {
+/** @returns A parser of whole numbers from `min` to `max`, such as `500`, `2.5k` or `1m`; k means 1000. */
+export function createCountParser(max: number, min = 1): (text: string) => number {
   return (text) => {
     const [, digits, unit] = /^([0-9]{1,15}(?:\.[0-9]{1,3})?)([km]?)$/i.exec(text) ?? [];
     const value = Number(`${digits}e${{ k: 3, m: 6 }[unit?.toLowerCase()] ?? 0}`);
-    if (Number.isInteger(value) && value >= 1 && value <= max) return value;
+    if (Number.isInteger(value) && value >= min && value <= max) return value;
     throw new InvalidArgumentError(
-      `Expected a whole number from 1 to ${max}, such as 100 or 1k.`,
+      `Expected a whole number from ${min} to ${max}, such as 100 or 1k.`,
     );
   };
 }
@@ -137,7 +137,7 @@ export function parsePercentFlag(text: string): number {
 export interface Condition {
   /** The condition as the user wrote it. */
   readonly text: string;
-  readonly subject: OperationName | "read" | "write" | "all";
+  readonly subject: typeof subjects[number];
   /** The statistic to limit. A number selects that percentile. */
   readonly figure: number | "max" | "mean" | "deviation";
   readonly limitMs: number;
@@ -145,7 +145,7 @@ export interface Condition {
   readonly mayEqual: boolean;
 }
 
-const subjects = [...operationNames, "read", "write", "all"] as const;
+const subjects = [...operationNames, refreshRow, "read", "write", "all"] as const;
 const unitsMs: Readonly<Record<string, number>> = { us: 0.001, µs: 0.001, ms: 1, s: 1000 };
 
 /**

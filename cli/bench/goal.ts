@@ -1,7 +1,7 @@
 /** Judges a round by a goal, and finds the highest rate that meets it. */
 import type { PhaseFigures } from "./fault_phases.ts";
 import { type Condition, rateMax } from "./flags.ts";
-import { getOperation, isWrite, type OperationName } from "./load/operations.ts";
+import { getOperation, isWrite, type OperationName, refreshRow } from "./load/operations.ts";
 import type { Outcome } from "./outcome.ts";
 import { formatInteger, formatMilliseconds } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
@@ -62,7 +62,9 @@ export function judgeAgainstGoal(
       passed: rate >= least,
       text: `Throughput is ${formatInteger(rate)}/s, and must be at least ${formatInteger(least)}/s`,
     },
-    ...conditions.map((condition) => judgeLatency(outcome, condition)),
+    // In a list of --watches, the value 0 has no refreshes.
+    ...conditions.filter(({ subject }) => subject !== refreshRow || outcome.load.watches > 0)
+      .map((condition) => judgeLatency(outcome, condition)),
     {
       passed: failed === 0,
       text:
@@ -79,16 +81,26 @@ export function judgeAgainstGoal(
   return { passed: !outcome.isStopped && lines.every(({ passed }) => passed), lines };
 }
 
+/** @returns The figure that a condition limits; null without samples. */
+export function measureLimitedMs(outcome: Outcome, condition: Condition): number | null {
+  const { subject, figure } = condition;
+  const tally = subject === refreshRow
+    ? outcome.refreshes
+    : outcome.mergeTallies((operation) => appliesToOperation(condition, operation));
+  return typeof figure === "number" ? tally.quantileMs(figure / 100) : tally[`${figure}Ms`];
+}
+
+/** @returns The figure that a condition limits, in words: `99th percentile of writes`. */
+export function nameLimitedFigure({ subject, figure }: Condition): string {
+  const name = typeof figure === "number"
+    ? `${figure}th percentile`
+    : { max: "highest latency", mean: "mean latency", deviation: "standard deviation" }[figure];
+  return subject === "all" ? name : `${name} of ${pluralizeOperations([subject])}`;
+}
+
 function judgeLatency(outcome: Outcome, condition: Condition) {
-  const { subject, figure, limitMs, mayEqual } = condition;
-  const tally = outcome.mergeTallies((operation) => appliesToOperation(condition, operation));
-  const [name, ms] = typeof figure === "number"
-    ? [`${figure}th percentile`, tally.quantileMs(figure / 100)]
-    : ({
-      max: ["highest latency", tally.maxMs],
-      mean: ["mean latency", tally.meanMs],
-      deviation: ["standard deviation", tally.deviationMs],
-    } as const)[figure];
+  const { limitMs, mayEqual } = condition;
+  const ms = measureLimitedMs(outcome, condition);
   const isWithin = (value: number) => mayEqual ? value <= limitMs : value < limitMs;
   const brief = formatMilliseconds(ms);
   const passed = ms !== null && isWithin(ms);
@@ -97,8 +109,7 @@ function judgeLatency(outcome: Outcome, condition: Condition) {
     ? "not known"
     : `${isWithin(Number(brief)) === passed ? brief : roundToThousandths(ms)} ms`;
   const limit = `and must be ${mayEqual ? "at most" : "below"} ${roundToThousandths(limitMs)} ms`;
-  const of = subject === "all" ? "" : ` of ${pluralizeOperations([subject])}`;
-  return { passed, text: `The ${name}${of} is ${value}, ${limit}` };
+  return { passed, text: `The ${nameLimitedFigure(condition)} is ${value}, ${limit}` };
 }
 
 /** @returns `sets`, `exists requests` for an operation without a plural, or `requests` for several. */

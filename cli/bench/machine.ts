@@ -11,8 +11,10 @@ import { maxOf, sumOf } from "./statistics.ts";
 
 export function describeThisMachine() {
   const cores = cpus();
+  const model = cores[0]?.model.trim() ?? "";
   return {
-    cpu: cores[0]?.model.trim() ?? "unknown",
+    // On arm64, Linux names no model.
+    cpu: model === "" || model === "unknown" ? arch() : model,
     cores: cores.length,
     /** The cores on which the bench may run. */
     usableCores: listUsableCores().length,

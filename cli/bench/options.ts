@@ -1,10 +1,13 @@
 /** The flags of `zoon bench`. `flags.ts` reads their values. */
+import { maskIfSecret } from "../../src/config/config_error.ts";
+import { wrapText } from "../lib/kit/text/wrap_text.ts";
 import { ensembleDirWithoutFlag } from "../lib/connect/which_server/default_directories.ts";
 import { withTlsFlags } from "../lib/connect/tls_flags.ts";
 import { basePortMax, observersMax } from "../lib/local_ensemble/ensemble_limits.ts";
 import { CommandWithHints, explainMisplacedLists } from "./first_guesses.ts";
 import {
   createCountParser,
+  type List,
   listOf,
   parseFaultFlag,
   parseFraction,
@@ -45,11 +48,16 @@ export interface ListRow {
   noun?(load: SavedRun["parameters"]): string;
   /** True if the words cannot be the subject of "do more sets". That is then "servers with …". */
   readonly isCondition?: true;
+  /** True if the value counts what the flag names, as in `5 servers`. */
+  readonly isCount?: true;
 }
 
 export type BenchFlagRows = Readonly<Record<string, FlagRow & { readonly list?: ListRow }>>;
 
-const count = (max: number) => ({ name: "n", kind: "number", read: createCountParser(max) } as const);
+const count = (
+  max: number,
+  min?: number,
+) => ({ name: "n", kind: "number", read: createCountParser(max, min) } as const);
 
 const serverRows = {
   server: { short: "s", value: hosts, about: "servers to benchmark: host:port,host:port…/chroot" },
@@ -82,9 +90,6 @@ const questionRows = {
   "kill-leader": { about: "kill the leader halfway through the run" },
 } satisfies BenchFlagRows;
 
-const localServerHeading =
-  "Local servers (to compare values, give a list such as 3,5 to --servers,\n--observers, --fsync-delay or --network-delay):";
-
 const localServerRows = {
   servers: {
     value: listOf({ name: "n", kind: "number", read: parseServerCount }),
@@ -94,12 +99,17 @@ const localServerRows = {
     list: {
       read: ({ ensemble }) => ensemble!.sites?.join("+") ?? ensemble!.servers,
       describe: (size) => size === "1" ? "1 server" : `${size} servers`,
+      isCount: true,
     },
   },
   observers: {
     value: listOf(wholeNumber(0, observersMax)),
     about: "add non-voting servers (default: 0)",
-    list: { read: ({ ensemble }) => ensemble?.observers ?? 0, describe: (n) => formatCount(+n, "observer") },
+    list: {
+      read: ({ ensemble }) => ensemble?.observers ?? 0,
+      describe: (n) => formatCount(+n, "observer"),
+      isCount: true,
+    },
   },
   "fsync-delay": {
     value: listOf({ name: "time", kind: "time", read: parseFsyncDelay }),
@@ -135,9 +145,6 @@ const localServerRows = {
   },
 } satisfies BenchFlagRows;
 
-const loadHeading =
-  "Load (to compare values, give a list such as 1,10,1k to --value-size, --keys,\n--connections, --in-flight or --rate):";
-
 const loadRows = {
   mix: {
     value: { name: "parts", kind: "text", read: parseMixFlag },
@@ -163,7 +170,12 @@ const loadRows = {
   keys: {
     value: listOf(count(keyCountMax)),
     about: "number of znodes to read and write (default: 1000)",
-    list: { read: ({ keys }) => keys, describe: (n) => formatCount(+n, "key"), isCondition: true },
+    list: {
+      read: ({ keys }) => keys,
+      describe: (n) => formatCount(+n, "key"),
+      isCondition: true,
+      isCount: true,
+    },
   },
   distribution: {
     value: choice("name", ["uniform", "zipf"]),
@@ -173,7 +185,20 @@ const loadRows = {
   connections: {
     value: listOf(count(connectionsMax)),
     about: "total sessions across all servers (default: 50)",
-    list: { read: ({ connections }) => connections, describe: (n) => formatCount(+n, "connection") },
+    list: {
+      read: ({ connections }) => connections,
+      describe: (n) => formatCount(+n, "connection"),
+      isCount: true,
+    },
+  },
+  watches: {
+    value: listOf(count(keyCountMax, 0)),
+    about: "keys that each connection caches, and reads again after their watch fires (default: 0)",
+    list: {
+      read: ({ watches = 0 }) => watches,
+      describe: (n) => `${formatCount(+n, "watch", "watches")} per connection`,
+      isCondition: true,
+    },
   },
   "in-flight": {
     value: listOf(count(inFlightMax)),
@@ -230,12 +255,40 @@ export const benchFlagRows = {
 
 export type BenchFlags = FlagValues<typeof benchFlagRows>;
 
+/** @returns The lists that were given, in the order of their rows. */
+export function findLists(flags: BenchFlags): { flag: string; labels: readonly string[] }[] {
+  return Object.entries<BenchFlagRows[string]>(benchFlagRows).flatMap(([flag, { value }]) => {
+    if (!value?.isList) return [];
+    const { vary } = flags;
+    const given = flag === "vary"
+      ? vary?.values.map((each) => maskIfSecret(vary.key, each))
+      : flags[flag.replace(/-(.)/, (_, letter) => letter.toUpperCase()) as "keys"];
+    const labels = (given as List<unknown> | undefined)?.typed ?? given?.map(String) ?? [];
+    return labels.length > 1 ? { flag, labels } : [];
+  });
+}
+
+/** @returns True if the variants of this list share their servers. */
+export function hasOneEnsemble(list = ""): boolean {
+  return Object.hasOwn(loadRows, list);
+}
+
+/** @returns The heading of a group of flags in the help, which names those that take a list. */
+function formatHeading(title: string, example: string, rows: BenchFlagRows): string {
+  const flags = Object.keys(rows).filter((flag) => rows[flag].list).map((flag) => `--${flag}`);
+  const names = new Intl.ListFormat("en-GB", { type: "disjunction" }).format(flags);
+  return wrapText(`${title} (to compare values, give a list such as ${example} to ${names}):`, 78).join("\n");
+}
+
 export function defineFlags() {
   const command = withFlags(withTlsFlags(new CommandWithHints("bench")), serverRows)
     .description("Benchmark any ZooKeeper server.")
     .usage("[options] | <command>");
   const withQuestions = withFlags(command.optionsGroup("Questions:"), questionRows);
-  const withServers = withFlags(withQuestions.optionsGroup(localServerHeading), localServerRows);
-  const withLoad = withFlags(withServers.optionsGroup(loadHeading), loadRows);
+  const withServers = withFlags(
+    withQuestions.optionsGroup(formatHeading("Local servers", "3,5", localServerRows)),
+    localServerRows,
+  );
+  const withLoad = withFlags(withServers.optionsGroup(formatHeading("Load", "1,10,1k", loadRows)), loadRows);
   return explainMisplacedLists(withFlags(withLoad.optionsGroup("Output:"), outputRows));
 }

@@ -1,3 +1,4 @@
+import type { CacheCheck } from "./load/caches.ts";
 import { type OperationName, operationNames, tagOf } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { findLongestSilence, type Silence } from "./load/silences.ts";
@@ -27,6 +28,14 @@ export class Outcome {
   };
   ends: readonly WorkerEnd[] = [];
   cpu: CpuUse | null = null;
+  /** By index of the server; 0 or absent if it is not known. */
+  peakMemoryBytes: readonly number[] = [];
+  /** With `--watches`: the times until caches had read a set, and the errors of their requests. */
+  readonly refreshes = new Tally();
+  /** Number of stale cache entries at the end; null if the caches were not compared with the servers. */
+  stale: number | null = null;
+  /** Number of caches that could not be compared, because no server answered. */
+  uncheckedCaches = 0;
   /** With sites: the ids of the servers that led. Leaders that a fault brings about are left out. */
   leaders: readonly number[] = [];
   /** True if the user stopped the round before its end. */
@@ -56,6 +65,14 @@ export class Outcome {
         sum.ends = ends.map((end, at) => sum.ends[at] ? mergeWorkerReports(sum.ends[at], end) : end);
       }
       sum.isStopped ||= isStopped;
+      sum.refreshes.add(round.refreshes.serialize());
+      if (round.stale !== null) sum.stale = (sum.stale ?? 0) + round.stale;
+      sum.uncheckedCaches += round.uncheckedCaches;
+      if (round.peakMemoryBytes.length > 0) {
+        sum.peakMemoryBytes = round.peakMemoryBytes.map((bytes, at) =>
+          Math.max(bytes, sum.peakMemoryBytes[at] ?? 0)
+        );
+      }
     }
     for (const name of new Set(rounds.flatMap(({ operations }) => operations))) {
       sum.#operations.set(name, Tally.of(rounds.flatMap((round) => round.#operations.get(name) ?? [])));
@@ -95,6 +112,16 @@ export class Outcome {
     this.#atMs = atMs;
     this.#waits.push({ atMs, ms: tally.maxMs ?? 0 });
     return { atMs, tally };
+  }
+
+  /** @param checks One from each worker; null if the round was stopped before they were done. */
+  addCaches(refreshes: Tally, checks: readonly CacheCheck[] | null): void {
+    this.refreshes.add(refreshes.serialize());
+    this.stale = checks && sumOf(checks.map(({ stale }) => stale));
+    for (const { errors, unchecked } of checks ?? []) {
+      for (const [name, count] of Object.entries(errors)) this.refreshes.addError(name, count);
+      this.uncheckedCaches += unchecked;
+    }
   }
 
   /** The operations that had requests, in the order of their names. */

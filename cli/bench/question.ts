@@ -1,14 +1,21 @@
 /** Turns the flags of `zoon bench` into variants and rounds. */
-import { maskIfSecret } from "../../src/config/config_error.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { basePortMax, portStride } from "../lib/local_ensemble/ensemble_limits.ts";
-import type { BenchFlags } from "./options.ts";
+import { type BenchFlags, findLists, hasOneEnsemble } from "./options.ts";
 import type { Method, Rounds } from "./comparison.ts";
 import { warnAboutUnusedFlags, warnIfThousandsSeparator } from "./flag_warnings.ts";
-import type { Fault, List } from "./flags.ts";
+import type { Fault } from "./flags.ts";
 import { appliesToOperation, chooseInFlight, type Goal } from "./goal.ts";
-import { buildReadWriteMix, defaultMix, isLock, mustRunAlone } from "./load/operations.ts";
+import { workerWatchesMax } from "./load/layout.ts";
+import {
+  buildReadWriteMix,
+  changesKeys,
+  defaultMix,
+  isLock,
+  mustRunAlone,
+  refreshRow,
+} from "./load/operations.ts";
 import { findAddedWaitMs, type LoadPlan } from "./load/plan.ts";
 import { tickMs } from "./load/tick.ts";
 import { checkLeaderCanMove, checkQuorumHolds } from "./network_delay.ts";
@@ -44,20 +51,7 @@ export function readQuestion(flags: BenchFlags): Question {
   const { servers, observers, fsyncDelay = [0], networkDelay, set = [], vary, against } = flags;
   const mix = flags.mix ?? (flags.readRatio === undefined ? defaultMix : buildReadWriteMix(flags.readRatio));
   const inFlight = mustRunAlone(mix[0].operation) ? flags.inFlight?.map(() => 1) : flags.inFlight;
-  const lists = Object.entries<List<unknown> | undefined>({
-    servers,
-    observers,
-    "fsync-delay": fsyncDelay,
-    "network-delay": networkDelay,
-    vary: vary?.values.map((value) => maskIfSecret(vary.key, value)),
-    connections,
-    "in-flight": inFlight,
-    "value-size": valueSize,
-    keys,
-    rate,
-  }).flatMap(([flag, values]) =>
-    values && values.length > 1 ? { flag, labels: values.typed ?? values.map(String) } : []
-  );
+  const lists = findLists({ ...flags, inFlight });
   const goal = flags.goal === undefined ? undefined : { conditions: flags.goal };
   const isSearch = goal !== undefined && rate === undefined;
   checkFlags(flags, lists.map(({ flag }) => flag), isSearch);
@@ -95,6 +89,7 @@ export function readQuestion(flags: BenchFlags): Question {
       distribution: flags.distribution ?? "uniform",
       depth: flags.depth ?? 1,
       connections: of(connections),
+      watches: of(flags.watches ?? [0]),
       inFlight: inFlight === undefined ? forGoal ?? 1 : of(inFlight),
       warmUpMs: flags.warmup ?? (isSearch ? 500 : 1_000),
       durationMs,
@@ -114,6 +109,7 @@ export function readQuestion(flags: BenchFlags): Question {
     ? [{ text: "--kill-leader", action: "kill", subject: "leader", atMs: halfwayMs, lengthMs: Infinity }]
     : flags.fault ?? [];
   for (const load of loads) checkLoad(load, flags);
+  checkWatches(loads, flags);
   const listFlags = vary ? [vary.key] : lists.map(({ flag }) => flag);
   const labels = steps.map((step) => lists.map(({ flag, labels }) => labels[step[flag]]));
   const basePorts = assignBasePorts(flags.basePort, hasOneEnsemble(listFlags[0]) ? [loads[0]] : loads);
@@ -151,11 +147,6 @@ export function readQuestion(flags: BenchFlags): Question {
   };
 }
 
-/** @returns True if the variants of this list share their servers. */
-export function hasOneEnsemble(list = ""): boolean {
-  return /^(connections|in-flight|value-size|keys|rate)$/.test(list);
-}
-
 /**
  * The ensembles of a list run at the same time, so each takes the client ports after those of the last.
  *
@@ -179,17 +170,19 @@ function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: M
   }
   const mayGrow = figure !== "highestRate" && (flags.against ?? flags.failIfSlower) !== undefined;
   if (mayGrow && flags.against !== undefined) return { count: 3, isDivided: false, mayGrow };
-  const counts = variants.map(({ load: { durationMs, ops, rate, connections, inFlight, ensemble } }) => {
-    // A round must fit ten sequential requests, and last longer than opening its sessions.
-    const shortestMs = Math.max(
-      200,
-      10_000 / (rate ?? Infinity),
-      10 * ((ensemble?.fsyncDelayMs ?? 0) + (ensemble?.networkDelayMs ?? 0)),
-      connections / 4,
-    );
-    if (ops !== null) return Math.min(5, ops / (10 * connections * inFlight));
-    return Math.min(durationMs / shortestMs, figure === "highestRate" ? 3 : Math.max(3, durationMs / 400));
-  });
+  const counts = variants.map(
+    ({ load: { durationMs, ops, rate, connections, watches, inFlight, ensemble } }) => {
+      // A round must fit ten sequential requests, and last longer than opening its sessions and their caches.
+      const shortestMs = Math.max(
+        200,
+        10_000 / (rate ?? Infinity),
+        10 * ((ensemble?.fsyncDelayMs ?? 0) + (ensemble?.networkDelayMs ?? 0)),
+        connections / 4 + connections * watches / 100,
+      );
+      if (ops !== null) return Math.min(5, ops / (10 * connections * inFlight));
+      return Math.min(durationMs / shortestMs, figure === "highestRate" ? 3 : Math.max(3, durationMs / 400));
+    },
+  );
   return { count: Math.max(1, Math.floor(Math.min(10, ...counts))), isDivided: true, mayGrow };
 }
 
@@ -275,6 +268,29 @@ function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boole
   }
 }
 
+function checkWatches(loads: readonly LoadPlan[], { goal }: BenchFlags): void {
+  const cached = loads.filter(({ watches }) => watches > 0);
+  const operations = loads[0].mix.map(({ operation }) => operation);
+  if (cached.length > 0 && mustRunAlone(operations[0])) {
+    throw wrongUsage(`--mix ${operations[0]} cannot be combined with --watches: use a mix such as --mix set`);
+  }
+  for (const { watches, keyCount, connections, workers } of cached) {
+    if (watches > keyCount) {
+      throw wrongUsage(`--watches ${watches} needs as many keys, but there are ${keyCount}: raise --keys`);
+    }
+    if (Math.ceil(connections / workers) * watches > workerWatchesMax) {
+      throw wrongUsage(
+        `--connections ${connections} with --watches ${watches} exceed the ${workerWatchesMax} watches ` +
+          "that one process of the bench holds: add --workers",
+      );
+    }
+  }
+  const limit = goal?.find(({ subject }) => subject === refreshRow);
+  if (limit !== undefined && (cached.length === 0 || !operations.some(changesKeys))) {
+    throw wrongUsage(`--goal ${limit.text} needs refreshes: use --watches, and a --mix with set or multi`);
+  }
+}
+
 function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader, inFlight = [] }: BenchFlags): void {
   const { mix, workers, connections, durationMs } = load;
   if (load.ensemble) {
@@ -295,7 +311,9 @@ function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader, inFlight = [
     throw wrongUsage(`--workers ${workers} must not be more than --connections ${connections}`);
   }
   if (durationMs === 0) throw wrongUsage("--duration 0 measures nothing");
-  const idle = goal?.find((condition) => !mix.some((part) => appliesToOperation(condition, part.operation)));
+  const idle = goal?.find((condition) =>
+    condition.subject !== refreshRow && !mix.some((part) => appliesToOperation(condition, part.operation))
+  );
   if (idle !== undefined) throw wrongUsage(`--goal ${idle.text}: --mix has no ${idle.subject} operation`);
   const late = fault?.find(({ atMs }) => atMs >= durationMs);
   if (late !== undefined) {

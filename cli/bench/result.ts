@@ -74,6 +74,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
       };
     }),
     all: { ...measureRequests(all, outcome.measuredMs), failed: all.failed },
+    ...outcome.load.watches > 0 && { refreshes: measureRefreshes(outcome) },
     ratesPerSecond: outcome.rates,
     timeline: outcome.timeline,
     histogram: edges.flatMap((us, at) => counts[at] === 0 ? [] : { upToMs: us / 1000, count: counts[at] }),
@@ -121,6 +122,11 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
     remarks: remarks.map(([text]) => text),
     remarkKinds: remarks.map(([, kind = "other"]) => kind),
   };
+}
+
+function measureRefreshes({ refreshes, measuredMs, stale }: Outcome) {
+  const { opsPerSecond: perSecond, ...figures } = measureRequests(refreshes, measuredMs);
+  return { perSecond, ...figures, errors: refreshes.errors, stale };
 }
 
 /** CPU use by consumer; 1 is one core. `others` includes servers on this machine if `servers` is null. */
@@ -171,7 +177,14 @@ function findProblem(outcome: Outcome, all: Tally): string | null {
     return `no request succeeded in its last ${formatSeconds(silenceMs)}`;
   }
   const { NOTANSWERED: unanswered } = all.errors;
-  return unanswered === undefined ? null : `${formatCount(unanswered, "request")} got no reply`;
+  if (unanswered !== undefined) return `${formatCount(unanswered, "request")} got no reply`;
+  const { refreshes: { failed, errors }, uncheckedCaches } = outcome;
+  if (failed > 0) {
+    return `the servers refused ${formatCount(failed, "request")} of caches (${Object.keys(errors)})`;
+  }
+  return uncheckedCaches === 0
+    ? null
+    : `${formatCount(uncheckedCaches, "cache")} could not be compared with the servers, which did not answer`;
 }
 
 function listServiceRemarks(outcome: Outcome, all: Tally): Remark[] {
@@ -272,6 +285,7 @@ export function buildParameters(load: LoadPlan) {
     distribution: load.distribution as string,
     depth: load.depth,
     connections: load.connections,
+    ...load.watches > 0 && { watches: load.watches },
     inFlight: load.inFlight,
     workers: load.workers,
     rate: load.rate,

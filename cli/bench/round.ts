@@ -5,6 +5,8 @@ import { RemoteLoad } from "./load/remote_load.ts";
 import type { Tick } from "./load/tick.ts";
 import { findLocalProcesses, watchCpu } from "./machine.ts";
 import { type Interval, Outcome } from "./outcome.ts";
+import { RefreshTimes } from "./refresh_times.ts";
+import { ServerMemory } from "./server_memory.ts";
 
 export interface RoundOptions {
   /** Ends the run early. The outcome covers the time until then. */
@@ -19,10 +21,13 @@ export interface RoundOptions {
 /**
  * Runs a plan once. The znodes it needs exist.
  *
- * @throws {Error} Sessions cannot be opened.
+ * @throws {Error} Sessions cannot be opened, or their caches cannot be filled.
  */
 export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<Outcome> {
   const { signal, pids, onStart, onInterval } = options;
+  const findProcesses = () =>
+    Promise.all(plan.servers.map(async (server) => pids?.length && await findLocalProcesses([server]) || []));
+  using memory = new ServerMemory(await findProcesses());
   const shares = dividePlan(plan);
   const workers: Worker[] = plan.workers === 1
     ? [createLoad(plan, shares[0], () => {})]
@@ -30,6 +35,7 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
   const stop = () => workers.forEach((worker) => worker.stop());
   signal.addEventListener("abort", stop);
   const outcome = new Outcome(plan);
+  const refreshTimes = new RefreshTimes();
   // Only a run with faults keeps a ledger. Its CPU use is sampled each interval, as a fault may replace a
   // server's process.
   const hasFaults = plan.keepsLedger;
@@ -41,11 +47,13 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
       const ticks = queues.flatMap((queue) => queue.ticks.shift() ?? []);
       if (ticks.length === 0) return;
       if (hasFaults) cpuUse?.();
+      refreshTimes.add(ticks.flatMap(({ cacheRecords }) => cacheRecords ?? []));
       onInterval(outcome.add(ticks));
     }
   };
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
+    signal.throwIfAborted();
     await Promise.all(workers.map((worker) => worker.connect()));
     onStart?.();
     timer = setTimeout(() => cpuUse = watchCpu(pids), plan.warmUpMs);
@@ -58,10 +66,14 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
       passOn();
       return end;
     }));
-    const found = hasFaults && pids !== null
-      ? plan.servers.map((server) => findLocalProcesses([server]))
-      : [];
-    outcome.cpu = cpuUse?.((await Promise.all(found)).flatMap((each) => each ?? [])) ?? null;
+    const restarted = hasFaults ? await findProcesses() : [];
+    outcome.cpu = cpuUse?.(restarted.flat()) ?? null;
+    outcome.peakMemoryBytes = memory.readPeaks(restarted);
+    if (plan.watches > 0) {
+      const checks = signal.aborted ? [] : await Promise.all(workers.map((worker) => worker.checkCaches!()));
+      refreshTimes.add(checks.map(({ records }) => records));
+      outcome.addCaches(refreshTimes.finish(), signal.aborted ? null : checks);
+    }
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {

@@ -16,7 +16,7 @@ import { getProgramName } from "../lib/kit/self.ts";
 import { isInMemory } from "../lib/kit/files/emptied_directory.ts";
 import { ChildEnsemble, makeTemporaryDirectory } from "../lib/local_ensemble/child_ensemble.ts";
 import { Bench, type Measurement, type RoundSettings } from "./bench.ts";
-import type { BenchFlags } from "./options.ts";
+import { type BenchFlags, hasOneEnsemble } from "./options.ts";
 import { chooseNextStep } from "./comparison.ts";
 import { type Decision, exitCodes } from "./decision.ts";
 import { Faults, type LocalEnsemble } from "./faults.ts";
@@ -25,7 +25,7 @@ import { Interruption } from "./interruption.ts";
 import { LeaderPlacement, listPreferredLeaders } from "./leader_placement.ts";
 import { type EnsemblePlan, type LoadPlan, readSettings } from "./load/plan.ts";
 import { checkTimers } from "./network_delay.ts";
-import { hasOneEnsemble, planRound, type Question, readQuestion, type Variant } from "./question.ts";
+import { planRound, type Question, readQuestion, type Variant } from "./question.ts";
 import { formatCsv, toJsonReport } from "./report/formats.ts";
 import { LiveLine } from "./report/live_line.ts";
 import { formatInteger, formatMilliseconds } from "./report/numbers.ts";
@@ -33,6 +33,7 @@ import { checkHtmlFileWritable, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import type { Presentation } from "./report/presentation.ts";
 import { buildReport, buildSides, type Measured, type Report } from "./report/report.ts";
+import { countStale } from "./saved_run.ts";
 import { maxOf, orderForRound } from "./statistics.ts";
 import { resolveTarget } from "./target.ts";
 import { findSearchMaxMs, RunClock } from "./time_left.ts";
@@ -308,12 +309,18 @@ class Run {
       const { passed } = judgeAgainstGoal(step.outcome, goal);
       const { opsPerSecond, p50Ms, p99Ms } = step.result.all;
       const [p50, p99] = [p50Ms, p99Ms].map((ms) => formatMilliseconds(ms).padStart(5));
-      const figures = `${formatInteger(rate).padStart(9)}/s  p50 ${p50} ms  p99 ${p99} ms`;
+      const { refreshes } = step.result;
+      const figures = `${formatInteger(rate).padStart(9)}/s  p50 ${p50} ms  p99 ${p99} ms` +
+        (refreshes ? `  refresh p99 ${formatMilliseconds(refreshes.p99Ms).padStart(5)} ms` : "");
       if (label.length === 0) this.#printLine(`${figures}  ${passed ? "met" : "missed"}`);
       return { passed, reached: opsPerSecond };
     });
     const best = steps.findLast(({ outcome }) => outcome.load.rate === found.rate) ?? steps.at(-1);
-    const result = best && { ...best.result, highestRate: found.rate ?? 0, stopped: bench.stopped };
+    // A lost event counts in any step.
+    const refreshes = best?.result.refreshes &&
+      { refreshes: { ...best.result.refreshes, stale: countStale(steps.map(({ result }) => result)) } };
+    const result = best &&
+      { ...best.result, ...refreshes, highestRate: found.rate ?? 0, stopped: bench.stopped };
     const ending = found.rate ? `${formatInteger(found.rate)}/s` : "no rate meets the goal";
     if (label.length > 0 && !bench.stopped) this.#printLine(`${label.join(", ")}: ${ending}`);
     return result && { outcome: best.outcome, result, search: { found, steps } };

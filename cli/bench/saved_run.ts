@@ -12,7 +12,7 @@ import {
   type ServerFigures,
   serverFigures,
 } from "./figures.ts";
-import { mustRunAlone } from "./load/operations.ts";
+import { mustRunAlone, refreshRow } from "./load/operations.ts";
 import { maskSetting } from "./load/plan.ts";
 import { countErrors } from "./report/numbers.ts";
 import { geometricMeanOf, maxOf, sumOf } from "./statistics.ts";
@@ -44,11 +44,23 @@ const result = z.object({
     }),
   ),
   all: figures.extend({ failed: amount }),
+  refreshes: figures.omit({ opsPerSecond: true }).extend({
+    perSecond: amount,
+    errors: z.record(z.string(), amount),
+    stale: amount.nullable(),
+  }).optional(),
   ratesPerSecond: z.array(amount),
   timeline: z.object({ p50Ms: z.array(latency), p99Ms: z.array(latency), maxMs: z.array(latency) })
     .optional(),
   histogram: z.array(z.object({ upToMs: z.number().positive(), count: amount })).optional(),
-  servers: z.array(serverLatencies.extend({ server: z.string(), site: amount.optional(), count: amount }))
+  servers: z.array(
+    serverLatencies.extend({
+      server: z.string(),
+      site: amount.optional(),
+      count: amount,
+      peakMemoryBytes: amount.optional(),
+    }),
+  )
     .optional(),
   sites: z.array(serverLatencies.extend({ site: amount })).optional(),
   generator: z.object({ saturated: z.boolean() }).optional(),
@@ -99,6 +111,7 @@ const run = z.object({
     distribution: z.string(),
     depth: amount,
     connections: amount,
+    watches: amount.optional(),
     inFlight: amount,
     workers: amount,
     rate: amount.nullable(),
@@ -207,6 +220,21 @@ export function readTimelineMs(
   return hasReply.map((has) => has ? known?.next().value ?? null : null);
 }
 
+/** @returns The rows that a report has for a result: its operations, and then its refreshes. */
+export function listRows({ operations, refreshes }: SavedResult): SavedResult["operations"] {
+  return refreshes === undefined ? operations : [...operations, toRefreshRow(refreshes)];
+}
+
+function toRefreshRow({ perSecond, stale: _stale, ...figures }: NonNullable<SavedResult["refreshes"]>) {
+  return { operation: refreshRow, opsPerSecond: perSecond, ...figures };
+}
+
+/** @returns The stale cache entries of these rounds; null if no round has compared its caches. */
+export function countStale(rounds: readonly SavedResult[]): number | null {
+  const counts = rounds.flatMap(({ refreshes }) => refreshes?.stale ?? []);
+  return counts.length === 0 ? null : sumOf(counts);
+}
+
 /** Merges the rounds of a saved run into one result. Saved runs have no raw samples, so this uses means. */
 export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
   const average = (parts: readonly z.infer<typeof figures>[]) => {
@@ -220,6 +248,8 @@ export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
     };
   };
   const byName = Map.groupBy(rounds.flatMap(({ operations }) => operations), ({ operation }) => operation);
+  const refreshes = rounds.flatMap((round) => round.refreshes ?? []);
+  const { opsPerSecond: perSecond, ...ofRefreshes } = average(refreshes.map(toRefreshRow));
   return rounds.length === 1 ? rounds[0] : {
     measuredMs: sumOf(rounds.map(({ measuredMs }) => measuredMs)),
     operations: [...byName].map(([operation, parts]) => ({
@@ -230,10 +260,24 @@ export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
       timelineMs: rounds.flatMap((round) => readTimelineMs(round, operation)),
     })),
     all: { ...average(rounds.map(({ all }) => all)), failed: sumOf(rounds.map(({ all }) => all.failed)) },
+    ...refreshes.length > 0 && {
+      refreshes: {
+        perSecond,
+        ...ofRefreshes,
+        errors: Object.fromEntries(countErrors(refreshes)),
+        stale: countStale(rounds),
+      },
+    },
     ratesPerSecond: rounds.flatMap(({ ratesPerSecond }) => ratesPerSecond),
     servers: rounds[0]?.servers?.map((first, at) => {
       const parts = rounds.flatMap(({ servers }) => servers?.[at] ?? []);
-      return { ...first, count: sumOf(parts.map(({ count }) => count)), ...averageLatencies(parts) };
+      const peakMemoryBytes = maxOf(parts.map((part) => part.peakMemoryBytes ?? 0));
+      return {
+        ...first,
+        count: sumOf(parts.map(({ count }) => count)),
+        ...averageLatencies(parts),
+        peakMemoryBytes,
+      };
     }),
     sites: rounds[0]?.sites?.map((first, at) => (
       { ...first, ...averageLatencies(rounds.flatMap(({ sites }) => sites?.[at] ?? [])) }
@@ -276,6 +320,7 @@ function listLoadFlags({ parameters, faults, failover }: SavedRun): Record<strin
     distribution,
     depth,
     connections,
+    watches: parameters.watches ?? 0,
     // Earlier releases saved the flag also where it had no effect.
     "in-flight": Object.keys(mix).some(mustRunAlone) ? 1 : inFlight,
     workers,

@@ -15,6 +15,7 @@ export function measureServers(outcome: Outcome, facts: readonly ServerFacts[]) 
       ...sites && { site: findSite(sites, at + 1) },
       count: outcome.sum(({ served }) => served[at]),
       ...measureLatencies(outcome, (index) => index === at),
+      ...outcome.peakMemoryBytes[at] > 0 && { peakMemoryBytes: outcome.peakMemoryBytes[at] },
     })),
     ...sites && {
       sites: sites.map((_, at) => ({

@@ -28,14 +28,24 @@ import { bareBytes, type Written } from "./written.ts";
 export interface ConnectionHost {
   /** The session is open again, and nothing is in flight. */
   onReopen?(connection: BenchConnection): void;
-  /** A reply arrived; `code` is 0 if the request succeeded. */
-  onReply?(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void;
-  /** Called before {@link onReply} with the body of the reply. The bytes are valid only during the call. */
-  onRecord?(record: Uint8Array): void;
+  /**
+   * A reply arrived; `code` is 0 if the request succeeded. Its record is `bytes[start, end)`, which is valid
+   * only during the call.
+   */
+  onReply?(
+    connection: BenchConnection,
+    tag: number,
+    sentMs: number,
+    nowMs: number,
+    code: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void;
   /** Called after the last reply of a packet. Requests added during this call are sent together. */
   onReplies?(connection: BenchConnection, nowMs: number): void;
-  /** A watch fired. */
-  onEvent?(connection: BenchConnection, nowMs: number): void;
+  /** A watch fired. The event ends at `end` in `bytes`. Requests added during this call are sent, too. */
+  onEvent?(connection: BenchConnection, nowMs: number, bytes: Uint8Array, end: number): void;
   /** The connection was lost, and will reconnect by itself. `forEachInFlight` still lists its requests. */
   onLost?(connection: BenchConnection): void;
   /** The session expired. The connection continues with a new one. */
@@ -113,7 +123,6 @@ export class BenchConnection {
   #login: SaslLogin | null = null;
   /** Number of outstanding replies to the initial auth and sync requests. */
   #repliesLeft = 0;
-  /** The zxid of the last reply. */
   #zxid = 0;
   #heardMs = 0;
   #spokeMs = 0;
@@ -161,9 +170,18 @@ export class BenchConnection {
     return (this.#xidSent - this.#xidAnswered) & xidMask;
   }
 
-  /** Start of the oldest request in flight; Infinity if there is none. */
+  /** The zxid of the last reply. */
+  get lastZxid(): number {
+    return this.#zxid;
+  }
+
+  /** Start of the oldest request in flight that has a start; Infinity if there is none. */
   get oldestMs(): number {
-    return this.inFlight === 0 ? Infinity : this.#sentMs[(this.#xidAnswered + 1) & this.#slotMask];
+    let ms = Infinity;
+    for (let place = 1; place <= this.inFlight && ms === Infinity; place++) {
+      ms = this.#sentMs[(this.#xidAnswered + place) & this.#slotMask];
+    }
+    return ms;
   }
 
   forEachInFlight(visit: (tag: number, sentMs: number) => void): void {
@@ -226,6 +244,7 @@ export class BenchConnection {
    * Begins a request. The caller writes its record, and calls {@link endRequest}.
    *
    * @param tag 0 to 255; reported with the reply.
+   * @param sentMs The start of its latency; Infinity if it is not timed.
    */
   beginRequest(opCode: number, tag: number, sentMs: number): JuteWriter {
     const xid = this.#xidSent = (this.#xidSent + 1) & xidMask;
@@ -334,11 +353,12 @@ export class BenchConnection {
     this.#nowMs = this.#heardMs = performance.now();
     this.#replied = false;
     this.#splitter.push(bytes, this);
-    if (this.#replied && this.#state === "open") {
+    if (this.#state !== "open") return;
+    if (this.#replied) {
       this.#isRetrying = false;
       this.#host.onReplies?.(this, this.#nowMs);
-      this.flush();
     }
+    this.flush();
   }
 
   /** Called by the splitter for each frame. */
@@ -429,7 +449,7 @@ export class BenchConnection {
   #onReply(bytes: Uint8Array, start: number, end: number): void {
     const xid = int32At(bytes, start);
     if (xid === Xid.ping) return;
-    if (xid === Xid.notification) return this.#host.onEvent?.(this, this.#nowMs);
+    if (xid === Xid.notification) return this.#host.onEvent?.(this, this.#nowMs, bytes, end);
     const expected = (this.#xidAnswered + 1) & xidMask;
     if (xid !== expected || this.inFlight === 0 || end - start < replyHeaderBytes) return this.drop();
     this.#xidAnswered = xid;
@@ -440,8 +460,7 @@ export class BenchConnection {
     const slot = xid & this.#slotMask;
     const tag = this.#tags[slot];
     if (tag === tagOf.multi && code === 0) code = readMultiErrorCode(bytes, body, end);
-    this.#host.onRecord?.(bytes.subarray(body, end));
-    this.#host.onReply?.(this, tag, this.#sentMs[slot], this.#nowMs, code);
+    this.#host.onReply?.(this, tag, this.#sentMs[slot], this.#nowMs, code, bytes, body, end);
   }
 
   #onDialFailed(attempt: number): void {

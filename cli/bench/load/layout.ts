@@ -7,7 +7,8 @@
  *     /w                      the watched znode
  *     /l/…                    the znodes of a lock: see `lock_load.ts`
  */
-import { getOperation, type OperationName } from "./operations.ts";
+import { getOperation, type Operation } from "./operations.ts";
+import type { BenchPlan, LoadPlan } from "./plan.ts";
 
 const keysPerDirectory = 100;
 /** Maximum number of keys, since a key's path has seven digits. */
@@ -19,9 +20,32 @@ export const connectionsMax = 99_999;
 /** Limits of `--in-flight` and `--workers`. */
 export const inFlightMax = 10_000;
 export const workersMax = 64;
+/** Limit of connections × `--watches` in one worker, which needs about 50 bytes for each. */
+export const workerWatchesMax = 20_000_000;
 
 export function keyPath(root: string, depth: number, key: number): string {
   return `${keyDirectory(root, depth, key)}/${padDigits(key % keysPerDirectory, 2)}`;
+}
+
+/** @returns The key whose path ends at `end`. Its last 8 bytes are five digits, a slash, and two digits. */
+export function readKeyAtEnd(bytes: Uint8Array, end: number): number {
+  let key = 0;
+  for (let at = end - 8; at < end; at++) if (at !== end - 3) key = 10 * key + bytes[at] - 0x30;
+  return key;
+}
+
+/**
+ * The caches of `--watches` hold consecutive keys, and each begins where the last one ends. They are lined up
+ * server by server, so a key has about as many watchers as any other, and as many on each server.
+ */
+export function findFirstCachedKey(
+  { servers, connections, watches, keyCount }: BenchPlan,
+  connection: number,
+): number {
+  const { length } = servers;
+  const server = connection % length;
+  const onEarlierServers = server * Math.floor(connections / length) + Math.min(server, connections % length);
+  return (onEarlierServers + Math.floor(connection / length)) * watches % keyCount;
 }
 
 export function keyDirectory(root: string, depth: number, key: number): string {
@@ -51,14 +75,19 @@ export function lockPath(root: string): string {
   return `${root}/l`;
 }
 
-/** @returns The directories that a load with these operations needs, parents before their children. */
-export function listDirectories(
-  root: string,
-  operations: readonly OperationName[],
-  { keyCount, depth }: { keyCount: number; depth: number },
-): string[] {
+/** @returns The kinds of znodes that a load needs. */
+export function listNeededZnodes({ mix, watches }: LoadPlan): Set<Operation["znodes"]> {
+  return new Set([
+    ...mix.map(({ operation }) => getOperation(operation).znodes),
+    watches > 0 ? "keys" : null,
+  ]);
+}
+
+/** @returns The directories that a load needs, parents before their children. */
+export function listDirectories(root: string, load: LoadPlan): string[] {
+  const { keyCount, depth } = load;
   const paths: string[] = [];
-  const needed = new Set(operations.map((operation) => getOperation(operation).znodes));
+  const needed = listNeededZnodes(load);
   if (needed.has("keys")) {
     for (let level = 0; level < depth; level++) paths.push(`${root}/k${"/0".repeat(level)}`);
     for (let key = 0; key < keyCount; key += keysPerDirectory) paths.push(keyDirectory(root, depth, key));

@@ -9,6 +9,7 @@
  */
 import { type Random, seededRandom } from "../../../src/base/random.ts";
 import { BenchConnection, type ConnectionHost, type ConnectionOptions } from "./bench_connection.ts";
+import type { CacheCheck } from "./caches.ts";
 import { Connections } from "./connections.ts";
 import { type Cue, machineClockMs } from "./cue.ts";
 import { isWrite, isWriteTag, operationNames } from "./operations.ts";
@@ -20,13 +21,15 @@ import { Written } from "./written.ts";
 
 /** A load in this process or in another one. */
 export interface Worker {
-  /** Opens the sessions. Rejects if that fails. */
+  /** Opens the sessions, and fills their caches. Rejects if that fails. */
   connect(): Promise<void>;
   /** Runs the load to its end. */
   run(onTick: (tick: Tick) => void): Promise<WorkerEnd>;
+  /** With `--watches`: compares the caches with the servers. Call it once all workers have ended. */
+  checkCaches?(): Promise<CacheCheck>;
   /** Receives messages from other workers. Only watch loads exchange messages. */
   onPeerCue?(cue: Cue): void;
-  /** Ends a run or an attempt to connect early. */
+  /** Ends a run, an attempt to connect, or the check of the caches early. */
   stop(): void;
   close(): Promise<void>;
 }

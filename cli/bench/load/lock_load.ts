@@ -60,11 +60,17 @@ export class LockLoad extends Load implements ConnectionHost {
     this.#send(this.#contenders[number], "sync", OpCode.sync, this.#directory);
   }
 
-  onRecord(record: Uint8Array): void {
-    this.#record = record;
-  }
-
-  onReply({ number }: BenchConnection, _tag: number, _sentMs: number, nowMs: number, code: number): void {
+  onReply(
+    { number }: BenchConnection,
+    _tag: number,
+    _sentMs: number,
+    nowMs: number,
+    code: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    this.#record = bytes.subarray(start, end);
     this.advanceOnReply(nowMs);
     const contender = this.#contenders[number];
     const { step } = contender;

@@ -2,19 +2,23 @@
  * A mix of operations over many connections.
  *
  * In a closed loop each connection always has the allowed number of requests in flight. In an open loop each
- * follows its own part of a schedule: see `schedule.ts`.
+ * follows its own part of a schedule: see `schedule.ts`. With `--watches` each connection also keeps a cache,
+ * and the requests of that cache are no part of the load.
  */
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
+import { countCacheRequestsMax, isCacheTag } from "./cache.ts";
+import { type CacheCheck, Caches } from "./caches.ts";
 import { Ledger } from "./ledger.ts";
 import { Load, overdueMs } from "./load.ts";
 import { isWrite, isWriteTag, operationNames, tagOf } from "./operations.ts";
 import type { BenchPlan, Share } from "./plan.ts";
+import { RequestFields } from "./request_fields.ts";
 import { auxiliary, RequestMix } from "./request_mix.ts";
 import { Schedule } from "./schedule.ts";
 import { Silences } from "./silences.ts";
 import { ClosedLoopSpan, OpenLoopSpan } from "./span.ts";
-import type { WorkerEnd } from "./tick.ts";
+import type { Tick, WorkerEnd } from "./tick.ts";
 
 /** Unsent requests are counted in about this many batches, as there may be billions. */
 const unsentGroups = 10_000;
@@ -44,9 +48,14 @@ interface Client {
   silenceMs: number;
 }
 
+function isMeasured(tag: number): boolean {
+  return tag !== auxiliary && !isCacheTag(tag);
+}
+
 export class MixLoad extends Load implements ConnectionHost {
   readonly #mix: RequestMix;
   readonly #ledger: Ledger | null;
+  readonly #caches: Caches | null;
   readonly #clients: readonly Client[];
   /** Null in a closed loop. */
   readonly #schedule: Schedule | null;
@@ -63,9 +72,13 @@ export class MixLoad extends Load implements ConnectionHost {
   constructor(plan: BenchPlan, share: Share) {
     super(plan, share);
     this.#ledger = plan.keepsLedger ? new Ledger() : null;
-    this.#mix = new RequestMix(plan, this.random, this.#ledger);
     // Reserve extra slots, since each request may be preceded by an auxiliary request.
-    const connections = this.addConnections(this, share.connections, 2 * plan.inFlight + 2);
+    const slots = 2 * plan.inFlight + 2 + countCacheRequestsMax(plan.watches);
+    const connections = this.addConnections(this, share.connections, slots);
+    this.#caches = plan.watches > 0
+      ? new Caches(plan, new RequestFields(plan, this.random), connections)
+      : null;
+    this.#mix = new RequestMix(plan, this.random, this.#ledger, this.#caches?.log);
     const fresh = { inFlight: 0, waitsSinceMs: Infinity, doneMs: 0, silenceMs: 0 };
     this.#clients = connections.map((connection, index) => ({ connection, index, ...fresh }));
     this.#schedule = share.rate === null ? null : new Schedule(share.rate, this.#clients.length);
@@ -77,14 +90,48 @@ export class MixLoad extends Load implements ConnectionHost {
     }
   }
 
+  override async connect(): Promise<void> {
+    await super.connect();
+    await this.#caches?.fill();
+  }
+
+  override run(onTick: (tick: Tick) => void): Promise<WorkerEnd> {
+    return super.run((tick) => onTick({ ...tick, cacheRecords: this.#caches?.log.drain() }));
+  }
+
+  checkCaches(): Promise<CacheCheck> {
+    return this.#caches!.check();
+  }
+
+  override stop(): void {
+    if (this.phase === "connecting" || this.phase === "ended") this.#caches?.stop();
+    super.stop();
+  }
+
   onReopen(connection: BenchConnection): void {
     const nowMs = performance.now();
     this.advance(nowMs);
+    this.#caches?.get(connection).onReopen();
     this.#send(this.#getClient(connection), nowMs);
   }
 
-  onReply(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void {
+  onEvent(connection: BenchConnection, _nowMs: number, bytes: Uint8Array, end: number): void {
+    this.#caches?.onEvent(connection, bytes, end);
+  }
+
+  onReply(
+    connection: BenchConnection,
+    tag: number,
+    sentMs: number,
+    nowMs: number,
+    code: number,
+    bytes: Uint8Array,
+    _start: number,
+    end: number,
+  ): void {
+    if (isCacheTag(tag)) return this.#caches!.get(connection).onReply(tag, nowMs, code, bytes, end);
     this.advanceOnReply(nowMs);
+    this.#caches?.log.onReply(connection, tag, code === ErrorCode.ok, bytes, end);
     this.#ledger?.onReply(connection, code === ErrorCode.ok);
     if (tag === auxiliary) return;
     this.inFlight--;
@@ -112,8 +159,10 @@ export class MixLoad extends Load implements ConnectionHost {
     this.advance(nowMs);
     this.#mix.forgetOwnZnodes(connection, "c");
     this.#ledger?.onLost(connection);
+    this.#caches?.get(connection).onLost();
+    this.#caches?.log.onLost(connection);
     connection.forEachInFlight((tag, sentMs) => {
-      if (tag === auxiliary) return;
+      if (!isMeasured(tag)) return;
       this.recordFailure(tag, "CONNECTIONLOSS", sentMs, nowMs, connection.serverIndex);
       this.#findWaits(connection, tag)?.addFailure(sentMs, nowMs);
     });
@@ -126,6 +175,7 @@ export class MixLoad extends Load implements ConnectionHost {
 
   onExpired(connection: BenchConnection): void {
     this.#mix.forgetOwnZnodes(connection, "e");
+    this.#caches?.get(connection).onExpired();
     this.recordFailure(tagOf[this.plan.mix[0].operation], "SESSIONEXPIRED", Infinity);
   }
 
@@ -140,6 +190,7 @@ export class MixLoad extends Load implements ConnectionHost {
 
   protected override onPhase(atMs: number): void {
     if (this.phase !== "measuring") return;
+    this.#caches?.log.begin(atMs);
     for (const client of this.#clients) {
       Object.assign(client, {
         doneMs: atMs,
@@ -176,7 +227,7 @@ export class MixLoad extends Load implements ConnectionHost {
     for (const { connection } of this.#clients) {
       this.#ledger?.onLost(connection);
       connection.forEachInFlight((tag, sentMs) => {
-        if (tag === auxiliary) return;
+        if (!isMeasured(tag)) return;
         this.recordUnanswered(tag, sentMs, nowMs, connection.serverIndex);
         this.#findWaits(connection, tag)?.addFailure(sentMs, nowMs);
       });
@@ -242,7 +293,8 @@ export class MixLoad extends Load implements ConnectionHost {
     const { connection } = client;
     if (!connection.isOpen) return;
     // Auxiliary requests count as in flight, too. The connection has spare slots for them.
-    for (let room = this.plan.inFlight - connection.inFlight; room > 0 && this.left > 0; room--) {
+    const inFlight = connection.inFlight - (this.#caches?.get(connection).inFlight ?? 0);
+    for (let room = this.plan.inFlight - inFlight; room > 0 && this.left > 0; room--) {
       // The first request after a lost connection counts as a retry, so its latency is the whole wait of this
       // client.
       this.#queueRequest(client, Math.min(nowMs, client.waitsSinceMs));

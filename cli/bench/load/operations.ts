@@ -40,11 +40,18 @@ export type OperationName = keyof typeof operationTable;
 
 export const operationNames = Object.keys(operationTable) as readonly OperationName[];
 
+/** The name that reports and goals give to the refreshes of `--watches`. They are no part of a mix. */
+export const refreshRow = "refresh";
+
 /** @param name An unknown name counts as a read. A saved run can have any name. */
 export function getOperation(name: string): Operation {
-  return Object.hasOwn(operationTable, name)
-    ? operationTable[name as OperationName]
-    : { load: "mix", isWrite: false, znodes: null, values: 1, plural: `${name}s` };
+  return Object.hasOwn(operationTable, name) ? operationTable[name as OperationName] : {
+    load: "mix",
+    isWrite: false,
+    znodes: null,
+    values: 1,
+    plural: name === refreshRow ? "refreshes" : `${name}s`,
+  };
 }
 
 /** Numeric tag of each operation: its index in `operationNames`. */
@@ -122,6 +129,11 @@ export function isLock(operation: string): boolean {
 /** @returns True if the operation reads or writes the znodes of `--keys`. */
 export function needsKeys(operation: string): boolean {
   return getOperation(operation).znodes === "keys";
+}
+
+/** @returns True if the operation changes the znodes of `--keys`, so that caches get events. */
+export function changesKeys(operation: string): boolean {
+  return needsKeys(operation) && isWrite(operation);
 }
 
 /** @returns A mix of get and set. @param ratio Share of gets, from 0 to 1. */

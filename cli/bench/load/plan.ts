@@ -42,6 +42,8 @@ export interface LoadPlan {
   readonly depth: number;
   /** Total number of connections of all workers. */
   readonly connections: number;
+  /** Number of keys that each connection keeps in a cache, by watches. */
+  readonly watches: number;
   /** Maximum number of requests in flight on each connection. */
   readonly inFlight: number;
   readonly warmUpMs: number;

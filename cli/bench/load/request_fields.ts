@@ -29,9 +29,8 @@ export class RequestFields {
     };
   }
 
-  /** Writes the path of a random key. @returns That key. */
-  writeKey(out: JuteWriter): number {
-    const key = this.#pickKey();
+  /** Writes the path of a key (default: a random one). @returns That key. */
+  writeKey(out: JuteWriter, key = this.#pickKey()): number {
     out.rawFromWriter(this.#paths.key);
     putDigits(out, 0, key % 100, 2);
     putDigits(out, 3, (key / 100) | 0, 5);

@@ -5,6 +5,7 @@ import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { writeMultiEnd, writeMultiHeader } from "../../../src/protocol/multi_header.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { BenchConnection } from "./bench_connection.ts";
+import type { CacheLog } from "./cache_log.ts";
 import { type Ledger, noCounter, toCounterId } from "./ledger.ts";
 import { operationNames, tagOf } from "./operations.ts";
 import type { BenchPlan } from "./plan.ts";
@@ -40,10 +41,12 @@ export class RequestMix {
   readonly #upTo: readonly number[];
   readonly #own = new Map<BenchConnection, OwnZnodes>();
   readonly #ledger: Ledger | null;
+  readonly #cacheLog: CacheLog | undefined;
 
-  constructor(plan: BenchPlan, random: Random, ledger: Ledger | null) {
+  constructor(plan: BenchPlan, random: Random, ledger: Ledger | null, cacheLog?: CacheLog) {
     this.#plan = plan;
     this.#ledger = ledger;
+    this.#cacheLog = cacheLog;
     this.#fields = new RequestFields(plan, random);
     this.#random = random;
     let sum = 0;
@@ -80,7 +83,7 @@ export class RequestMix {
       case tagOf.set:
         return this.#endRequest(
           connection,
-          this.#writeSet(connection.beginRequest(OpCode.setData, tag, sentMs)),
+          this.#writeSet(connection, connection.beginRequest(OpCode.setData, tag, sentMs), sentMs),
         );
       case tagOf.multi:
         return this.#queueMulti(connection, sentMs);
@@ -120,8 +123,9 @@ export class RequestMix {
   }
 
   /** Writes the fields of a setData request. @returns The id of the key's counter in the ledger. */
-  #writeSet(out: JuteWriter): number {
+  #writeSet(connection: BenchConnection, out: JuteWriter, sentMs: number): number {
     const key = this.#fields.writeKey(out);
+    this.#cacheLog?.onSetSent(connection, key, sentMs);
     this.#fields.writeValue(out);
     out.int(anyVersion);
     return toCounterId("sets", key);
@@ -134,9 +138,9 @@ export class RequestMix {
     this.#fields.writeKey(out);
     out.int(anyVersion);
     writeMultiHeader(out, OpCode.setData);
-    const first = this.#writeSet(out);
+    const first = this.#writeSet(connection, out, sentMs);
     writeMultiHeader(out, OpCode.setData);
-    const second = this.#writeSet(out);
+    const second = this.#writeSet(connection, out, sentMs);
     writeMultiEnd(out);
     this.#endRequest(connection, first, second);
   }

@@ -1,4 +1,5 @@
 /** The reports that a worker sends. They are passed between processes as JSON. */
+import type { CacheRecords } from "./cache_log.ts";
 import type { LedgerShare } from "./ledger.ts";
 import { type OperationName, operationNames } from "./operations.ts";
 import type { ServerSamples } from "./server_latencies.ts";
@@ -22,6 +23,8 @@ export interface Tick {
    * the measurement, minus those that ended during it.
    */
   readonly corrections?: readonly number[];
+  /** Only with `--watches`. */
+  readonly cacheRecords?: CacheRecords;
 }
 
 /** Final report of a worker. */

@@ -2,7 +2,7 @@
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import {
   adviseOnWarmUp,
-  getSubject,
+  countStaleEntries,
   isSlowerBy,
   isSpeedingUp,
   isTooCloseToLimit,
@@ -20,8 +20,14 @@ import { differInTls } from "../saved_run.ts";
 import { listRequestKinds, readLatencyMs } from "../server_figures.ts";
 import { sumOf } from "../statistics.ts";
 import { describeFaults, describeOutage } from "./fault_lines.ts";
-import { appendVerb, beginSentence, joinWords } from "./names.ts";
-import { formatErrorCounts, formatInteger, formatMilliseconds, formatPercent } from "./numbers.ts";
+import { appendVerb, beginSentence, getSubject, joinWords, type Named } from "./names.ts";
+import {
+  formatErrorCounts,
+  formatInteger,
+  formatMilliseconds,
+  formatPercent,
+  formatRate,
+} from "./numbers.ts";
 import { describeLength, type Line, type Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
 import { adviseOnLowWaits, suggestLongerRun, warnAboutShortRounds } from "./round_advice.ts";
@@ -66,6 +72,7 @@ export function buildAnswer(
   );
   const details: Line[][] = [
     report ? describeFaults(report, sides) : [],
+    describeFreshCaches(sides),
     [
       ...warnAboutShortRounds(sides, method),
       ...adviseOnLowWaits(sides),
@@ -109,12 +116,22 @@ function describeSites({ name, total: { sites = [] }, parameters }: Side, isName
   ];
 }
 
+/** @returns A line if the caches were compared with the servers, and all were right. */
+function describeFreshCaches(sides: readonly Side[]): Line[] {
+  const cached = sides.filter(({ parameters }) => parameters.watches);
+  const isFresh = (side: Side) =>
+    countStaleEntries(side) === 0 && side.results.every(({ problem }) => problem === null);
+  return cached.length > 0 && cached.every(isFresh)
+    ? [{ style: "green", text: "No cache was stale at the end." }]
+    : [];
+}
+
 /** @returns A summary sentence for each variant. With several variants, rates appear only in the table. */
 function describeSides(sides: readonly Side[], { figure }: Method, report?: Report): string[] {
   const measured = sides.filter(({ total }) => total.measuredMs > 0);
   if (measured.length === 0) return ["Nothing was measured."];
   return measured.flatMap(({ name, total, results, parameters }) => {
-    const { all, highestRate, watchEventsPerHandOver } = total;
+    const { all, refreshes, highestRate, watchEventsPerHandOver } = total;
     const shown = figure === "p50Ms" ? "opsPerSecond" : figure;
     const values = results.flatMap((result) => result.stopped ? [] : readFigure(result, shown));
     const [min, max] = [Math.min(...values), Math.max(...values)].map(formatInteger);
@@ -138,7 +155,10 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
     const rate = `${value} ${pluralizeOperations(Object.keys(parameters.mix))} per second${range}`;
     const latency = `the 99th percentile is ${formatMilliseconds(all.p99Ms)} ms`;
     const errors = formatCount(all.failed, "error");
-    return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${errors}.`;
+    const summary = `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${errors}.`;
+    if (!refreshes?.count) return summary;
+    const [perSecond, p99] = [formatRate(refreshes.perSecond), formatMilliseconds(refreshes.p99Ms)];
+    return [summary, `${perSecond} refreshes per second; 99 % of them came within ${p99} ms of their set.`];
   });
 }
 
@@ -167,9 +187,11 @@ function describeCaveats(sides: readonly Side[], verdicts: Verdicts, method: Met
       ? `The ratio of ${others[at]} to ${first} had a trend, so its interval is wider.`
       : []
   );
-  const cold = sides.filter((side) => isSpeedingUp(side, method.figure)).map(getSubject);
+  const cold = sides.filter((side) => isSpeedingUp(side, method.figure));
   if (cold.length > 0) {
-    const subject = cold.length === sides.length ? "The servers" : beginSentence(joinWords(cold));
+    const subject = cold.length === sides.length
+      ? "The servers"
+      : joinWords([beginSentence(cold[0]), ...cold.slice(1).map(getSubject)]);
     doubts.push(
       `${subject} kept getting faster during the run, as cold servers do. ${adviseOnWarmUp(sides)}`,
     );
@@ -202,6 +224,12 @@ function judgeRun(sides: readonly Side[], { figure, source }: Method, report?: R
       : [total, ...rounds].find(({ problem }) => problem)?.problem;
     return problem ? `The run is not complete${of}: ${problem}` : [];
   });
+  for (const side of sides.filter(countStaleEntries)) {
+    const stale = formatCount(countStaleEntries(side)!, "cache entry was", "cache entries were");
+    failures.push(
+      `Watch events were lost${sides.length > 1 ? ` with ${side.name}` : ""}: ${stale} stale at the end`,
+    );
+  }
   if (faults && !isCleanFaultRun(faults)) {
     const { missing } = faults.writes;
     const lost = `Acknowledged writes ${missing === null ? "may be" : "are"} missing`;
@@ -231,12 +259,12 @@ function judgeSlowdown(
     : sides.flatMap(describeFailures);
   if (failures.length > 0) return failures.map((text) => ["fail", text]);
   return verdicts.flatMap((verdict, at): Ruling[] => {
-    const [a, b] = source === "list" ? [sides[0], sides[at + 1]].map(getSubject) : ["A", "B"];
+    const [a, b]: Named[] = source === "list" ? [sides[0], sides[at + 1]] : [{ name: "A" }, { name: "B" }];
     if (verdict === undefined) {
-      return [["fail", `${beginSentence(a)} and ${b} have no comparable measurements`]];
+      return [["fail", `${beginSentence(a)} and ${getSubject(b)} have no comparable measurements`]];
     }
     if (slowerMax === undefined) return [];
-    const limit = `more than ${formatPercent(slowerMax)} slower than ${a}`;
+    const limit = `more than ${formatPercent(slowerMax)} slower than ${getSubject(a)}`;
     const [isSlower, bIs] = [isSlowerBy(verdict, slowerMax), appendVerb(b, "are", "is")];
     if (isSlower !== null) return [isSlower ? ["fail", `${bIs} ${limit}`] : ["pass", `${bIs} not ${limit}`]];
     const near = `It is within ${formatPercent(verdict.allowance)} of that limit`;
@@ -257,7 +285,7 @@ function describeFailures(side: Side): string[] {
   return [
     ...failed > 0 ? [`${formatCount(failed, "request")} to ${subject} failed${errors && `: ${errors}`}`] : [],
     ...missing > 0
-      ? [`${appendVerb(subject, "have", "has")} lost ${formatCount(missing, "acknowledged write")}`]
+      ? [`${appendVerb(side, "have", "has")} lost ${formatCount(missing, "acknowledged write")}`]
       : [],
   ];
 }

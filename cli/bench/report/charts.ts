@@ -4,6 +4,7 @@ import { type Method, readFigure, type Side } from "../comparison.ts";
 import { latencyFigures, roundFigures } from "../figures.ts";
 import type { Condition } from "../flags.ts";
 import { pluralizeOperations } from "../goal.ts";
+import { refreshRow } from "../load/operations.ts";
 import { tickMs } from "../load/tick.ts";
 import { readTimelineMs, type SavedResult } from "../saved_run.ts";
 import { listRequestKinds, readLatencyMs } from "../server_figures.ts";
@@ -70,7 +71,7 @@ export function chartRound(
     x: timeAxis,
     y: latencyAxis,
     marks,
-    conditions,
+    conditions: conditions?.filter(({ subject }) => subject !== refreshRow),
     lines: latencyFigures.flatMap(({ name, label }) =>
       timeline[name] ? { name: label, points: plotOverTime(timeline[name], maxOf) } : []
     ),
@@ -145,10 +146,14 @@ export function chartSteps(
     marks,
     conditions,
     hasDots: true,
-    lines: shown.map(({ name, label }) => ({
-      name: label,
-      points: steps.map(({ rate, result, isMissed }) => [rate, result.all[name], isMissed]),
-    })),
+    lines: (steps[0].result.refreshes ? ["all", "refreshes"] as const : ["all"] as const).flatMap((field) =>
+      shown.map(({ name, label }) => ({
+        name: field === "all" ? label : `${refreshRow} ${label}`,
+        points: steps.map((
+          { rate, result, isMissed },
+        ): Point => [rate, result[field]?.[name] ?? null, isMissed]),
+      }))
+    ),
   };
   return [chart].filter(hasValues);
 }

@@ -6,7 +6,9 @@ import { showText } from "../../lib/kit/text/show.ts";
 import { plain, type Style } from "../../lib/kit/text/style.ts";
 import { type Cell, type Column, formatTableLines, type TableOptions } from "../../lib/kit/text/table.ts";
 import { wrapText } from "../../lib/kit/text/wrap_text.ts";
-import { findRoundFigures, requestFigures } from "../figures.ts";
+import { findRoundFigures, requestFigures, staleFigure } from "../figures.ts";
+import { refreshRow } from "../load/operations.ts";
+import { listRows } from "../saved_run.ts";
 import { listRequestKinds, readLatencyMs } from "../server_figures.ts";
 import { maxOf } from "../statistics.ts";
 import { formatErrorCounts } from "./numbers.ts";
@@ -116,12 +118,13 @@ export function formatMarkdown(
 /**
  * @returns One line for each operation of each result, after a line of titles. Columns are added for the flag
  *   of a series, for a run that was stopped, for the comparison of a list, for the figures of a round,
- *   for TLS, for `--network-delay`, and for sites.
+ *   for caches, for TLS, for `--network-delay`, and for sites.
  */
 export function formatCsv({ results, ensembles, parameters, series, stopped, variants }: Report): string {
   const isList = results[0]?.variant !== undefined;
   const [{ tls }] = ensembles;
   const hasNetworkDelay = parameters.ensemble?.networkDelayMs !== undefined;
+  const hasCaches = results.some(({ refreshes }) => refreshes);
   const ofRounds = findRoundFigures(results);
   const siteCount = maxOf(results.map(({ sites = [] }) => sites.length));
   const siteColumns = listRequestKinds(parameters.mix).flatMap((kind) =>
@@ -130,7 +133,7 @@ export function formatCsv({ results, ensembles, parameters, series, stopped, var
     ))
   );
   const rows = results.flatMap((result) =>
-    result.operations.map((each) => {
+    listRows(result).map((each) => {
       const { figure, value, rounds, verdict } = variants[result.variant ?? 0];
       const bound = (ratio?: number) => Number.isFinite(ratio) ? Number(ratio!.toPrecision(4)) : null;
       return {
@@ -148,6 +151,7 @@ export function formatCsv({ results, ensembles, parameters, series, stopped, var
         ...isList &&
           { ratio: bound(verdict?.ratio), ratio_low: bound(verdict?.low), ratio_high: bound(verdict?.high) },
         ...Object.fromEntries(ofRounds.map(({ name, csv }) => [csv, result[name] ?? null])),
+        ...hasCaches && { [staleFigure.csv]: each.operation === refreshRow ? result.refreshes!.stale : null },
         ...tls && { tls },
         ...hasNetworkDelay &&
           { network_delay: readListValue("network-delay", result.parameters ?? parameters) },

@@ -1,6 +1,16 @@
 /** Names and grammar for the sentences of a report. */
 import type { SavedRun } from "../saved_run.ts";
 
+/** How sentences name a variant. */
+export interface Named {
+  /** Name in words, which can follow "with": `3 servers`, or `fsyncs 2 ms slower`. */
+  readonly name: string;
+  /** Name as the subject of a sentence, such as `servers with fsyncs 2 ms slower` (default: `name`). */
+  readonly subject?: string;
+  /** True if the subject takes a plural verb. */
+  readonly isPlural?: boolean;
+}
+
 /** @returns Product and version of the servers, such as `Zoon 0.2.0`; "" if no server reported them. */
 export function nameProduct({ ensembles: [{ servers }] }: Pick<SavedRun, "ensembles">): string {
   const names = servers.flatMap(({ version = "" }) =>
@@ -14,15 +24,19 @@ export function appendTls(name: string, { ensembles: [{ tls }] }: Pick<SavedRun,
   return tls === true ? `${name} over TLS` : name;
 }
 
-/** @returns The beginning of a sentence: `3 servers do`, `Sites 2 ms apart do`, but `forceSync=no does`. */
-export function appendVerb(subject: string, plural: string, singular = `${plural}s`): string {
-  const verb = /^(?:\d\S* \w+s|servers|sites)(?: |$)/.test(subject) ? plural : singular;
-  return `${beginSentence(subject)} ${verb}`;
+export function getSubject({ name, subject = name }: Named): string {
+  return subject;
 }
 
-/** A key of zoo.cfg keeps its spelling. */
-export function beginSentence(subject: string): string {
-  return subject.replace(/^s(?=(?:ervers|ites) )/, "S");
+/** @returns The beginning of a sentence: `3 servers do`, `Sites 2 ms apart do`, but `forceSync=no does`. */
+export function appendVerb(named: Named, plural: string, singular = `${plural}s`): string {
+  return `${beginSentence(named)} ${named.isPlural ? plural : singular}`;
+}
+
+/** A singular subject is a number, a letter or a key of zoo.cfg, and keeps its spelling. */
+export function beginSentence(named: Named): string {
+  const subject = getSubject(named);
+  return named.isPlural ? subject[0].toUpperCase() + subject.slice(1) : subject;
 }
 
 /** @returns For example `a, b and c`. */

@@ -1,6 +1,7 @@
 /** Chooses the heading, tables, charts and facts of a report. */
 import { formatCount } from "../../lib/kit/text/quantities.ts";
 import { compare, type Method, type Side, type Verdict } from "../comparison.ts";
+import { listRows } from "../saved_run.ts";
 import { buildAnswer } from "./answer.ts";
 import { describeBottlenecks } from "./bottleneck.ts";
 import { chartRound, chartSites, chartSteps, chartVariants } from "./charts.ts";
@@ -149,12 +150,14 @@ function presentComparison(
 /** Presents a single round, with a row for each operation. */
 function presentRound({ results: [result], faults, goal }: Report): Body {
   const { operations, all } = result;
-  const rows = operations.map((each): RequestRow => ({
+  const rows = listRows(result).map((each): RequestRow => ({
     cells: [each.operation],
     figures: each,
     operations: [each],
   }));
-  if (operations.length > 1) rows.push({ cells: [{ text: "all", style: "bold" }], figures: all, operations });
+  // The refreshes follow "all", which does not include them.
+  const total: RequestRow = { cells: [{ text: "all", style: "bold" }], figures: all, operations };
+  if (operations.length > 1) rows.splice(operations.length, 0, total);
   const phases = faults?.phases.map((each) => (
     { cells: [each.phase, formatSeconds(each.fromMs)], figures: each, operations: [each] }
   ));

@@ -13,6 +13,7 @@ import type { Chart } from "./charts.ts";
 import { formatMilliseconds, formatSeconds } from "./numbers.ts";
 import type { Report } from "./report.ts";
 import type { Table } from "./tables.ts";
+import { describeListValue } from "./variant_names.ts";
 
 /** One sentence of the report's conclusion. */
 export interface Line {
@@ -46,7 +47,8 @@ export interface Presentation {
 
 /** @returns The load of the variants, without duration, seed, and settings that are varied or unused. */
 export function describeLoad(variants: readonly SavedRun[], figure: Method["figure"], list?: string): string {
-  const { mix, connections, rate, valueBytes, keys, distribution } = variants[0].parameters;
+  const { mix, connections, watches = 0, rate, valueBytes, keys, distribution } = variants[0].parameters;
+  const hasCaches = variants.some(({ parameters }) => parameters.watches);
   const operations = Object.keys(mix);
   const [operation] = operations;
   // With a goal, the requests in flight follow the number of connections.
@@ -66,12 +68,13 @@ export function describeLoad(variants: readonly SavedRun[], figure: Method["figu
   return [
     Object.entries(mix).map(([operation, weight]) => `${operation}=${weight}`).join(),
     sessions.join(", "),
+    ...unless("watches", watches > 0 && describeListValue("watches", variants[0].parameters)),
     ...unless("rate", !isSearch && (rate === null ? "closed loop" : `${rate}/s on schedule`)),
     ...unless(
       "value-size",
-      operations.some(hasValues) && `values of ${[...new Set(valueBytes)].join(" to ")} bytes`,
+      (hasCaches || operations.some(hasValues)) && `values of ${[...new Set(valueBytes)].join(" to ")} bytes`,
     ),
-    ...unless("keys", operations.some(needsKeys) && `${keys} keys (${distribution})`),
+    ...unless("keys", (hasCaches || operations.some(needsKeys)) && `${keys} keys (${distribution})`),
   ].filter(Boolean).join("; ");
 }
 
@@ -103,7 +106,7 @@ export function describeServers(
   const all = servers.length > 1 ? sumOf(total.servers?.map(({ count }) => count) ?? []) : 0;
   return servers.map(({ server, mode, version = "version unknown" }, at) => {
     const figures = total.servers?.[at];
-    const { site, count = 0 } = figures ?? {};
+    const { site, count = 0, peakMemoryBytes } = figures ?? {};
     const idle = at < connections ? "no request succeeded" : "got no connection";
     const percent = 100 * count / all;
     const share = count === 0 ? idle : `${percent < 1 ? "under 1" : Math.round(percent)} % of the load`;
@@ -116,7 +119,8 @@ export function describeServers(
       },
     );
     const traits = [site && `site ${site}`, mode, version, all > 0 && share].filter(Boolean).join(", ");
-    return [label, `${server}: ${[traits, ...latencies].join("; ")}`];
+    const memory = peakMemoryBytes ? [`peak memory ${formatBytes(peakMemoryBytes)}`] : [];
+    return [label, `${server}: ${[traits, ...latencies, ...memory].join("; ")}`];
   });
 }
 

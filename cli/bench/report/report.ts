@@ -1,6 +1,14 @@
 /** Builds what `--json` prints from the rounds of a run. The other formats show the same figures. */
 import type { Bench, MeasuredEnsemble, Measurement } from "../bench.ts";
-import { compare, type Comparison, type Method, readFigure, type Side, type Verdict } from "../comparison.ts";
+import {
+  compare,
+  type Comparison,
+  countStaleEntries,
+  type Method,
+  readFigure,
+  type Side,
+  type Verdict,
+} from "../comparison.ts";
 import { type FaultReport, isCleanFaultRun } from "../faults.ts";
 import { computeMedians } from "../figures.ts";
 import type { Condition } from "../flags.ts";
@@ -82,8 +90,18 @@ export function buildSides(
 ): (Side & VariantNames & { round: Round })[] {
   const parts = question.rounds.isDivided ? question.rounds.count : 1;
   const sides = variants.map((variant) => {
-    const { name, subject, jsonName, label, load, bench: { ensemble }, rounds, warmUpRounds, failure } =
-      variant;
+    const {
+      name,
+      subject,
+      isPlural,
+      jsonName,
+      label,
+      load,
+      bench: { ensemble },
+      rounds,
+      warmUpRounds,
+      failure,
+    } = variant;
     const measured = rounds.slice(warmUpRounds);
     const round = joinRounds(load, measured, ensemble, question.figure);
     const ops = load.ops && Math.round(load.ops / parts);
@@ -93,6 +111,7 @@ export function buildSides(
     return {
       name,
       subject,
+      isPlural,
       jsonName,
       label,
       warmUps,
@@ -171,7 +190,7 @@ export function buildReport(
   const isMet = isSearch
     ? sides.every(({ total }) => total.highestRate)
     : results.every(({ goal, problem, isWarmUp }) => isWarmUp || (goal?.passed && problem === null));
-  const passed = isMet && !stopped && !sides.some(({ failure }) => failure) &&
+  const passed = isMet && !stopped && !sides.some((side) => side.failure || countStaleEntries(side)) &&
     (faults === undefined || isCleanFaultRun(faults));
   const text = goal?.conditions.map(({ text }) => text).join() ?? "";
   const found = sides.length === 1 && sides[0].round.search?.found;

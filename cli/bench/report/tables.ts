@@ -8,10 +8,12 @@ import {
   rateFigure,
   type RequestFigures,
   requestFigures,
+  staleFigure,
 } from "../figures.ts";
 import type { Judgement } from "../goal.ts";
+import { refreshRow } from "../load/operations.ts";
 import { isLowerBound } from "../outage.ts";
-import type { SavedResult } from "../saved_run.ts";
+import { listRows, type SavedResult } from "../saved_run.ts";
 import { countErrors, formatErrorCounts, formatInteger } from "./numbers.ts";
 
 export interface Table {
@@ -40,6 +42,14 @@ function createFigureField<Item>(
   };
   return { title, right: true, expendable, cell };
 }
+
+const refreshFields = {
+  rate: createFigureField(
+    { ...rateFigure, title: `${refreshRow} ${rateFigure.title}` },
+    ({ refreshes }: Result) => refreshes?.perSecond,
+  ),
+  stale: createFigureField(staleFigure, ({ refreshes }: Result) => refreshes?.stale),
+};
 
 /** @returns Fields for the per-round figures that occur in the results, and for whether the goal was met. */
 function chooseRoundFields(results: readonly Result[]): Field<Result>[] {
@@ -87,21 +97,24 @@ export function tabulateVariants(
   for (const field of [rate, ...chooseRoundFields(totals)]) {
     addRow(field, named.some(({ title }) => title === field.title));
   }
-  for (const operation of operations) {
+  const hasCaches = totals.some(({ refreshes }) => refreshes);
+  for (const operation of hasCaches ? [...operations, refreshRow] : operations) {
     const isNamed = (verdict: typeof verdicts[number]) =>
-      verdict.operation === operation || operations.length === 1;
+      verdict.operation === operation || (verdict.operation === "all" && operations.join() === operation);
+    if (operation === refreshRow) addRow(refreshFields.rate);
     for (const figure of latencyFigures.filter(({ expendable }) => expendable === undefined)) {
       const read = (total: Result) =>
-        total.operations.find((each) => each.operation === operation)?.[figure.name];
+        listRows(total).find((each) => each.operation === operation)?.[figure.name];
       addRow(
         createFigureField({ ...figure, title: `${operation} ${figure.title}` }, read),
         verdicts.some((verdict) => verdict.figure === figure.name && isNamed(verdict)),
       );
     }
   }
-  for (const error of countErrors(totals.flatMap(({ operations }) => operations)).keys()) {
-    const cell = ({ operations }: Result): Cell => {
-      const count = countErrors(operations).get(error);
+  if (hasCaches) addRow(refreshFields.stale);
+  for (const error of countErrors(totals.flatMap(listRows)).keys()) {
+    const cell = (total: Result): Cell => {
+      const count = countErrors(listRows(total)).get(error);
       return count === undefined ? none : { text: formatInteger(count), style: "red" };
     };
     addRow({ title: error, cell });
@@ -138,7 +151,11 @@ export function tabulateRequests(columns: readonly Column[], rows: readonly Requ
   };
 }
 
-/** A row for each round of one variant, or each step of a search. @param title Heading of the labels. */
+/**
+ * A row for each round of one variant, or each step of a search. Its refreshes get a row below it.
+ *
+ * @param title Heading of the labels.
+ */
 export function tabulateRounds(
   title: string,
   rounds: readonly { readonly label: string; readonly result: Result }[],
@@ -146,10 +163,15 @@ export function tabulateRounds(
   const fields = chooseRoundFields(rounds.map(({ result }) => result));
   return tabulateRequests(
     [{ title, right: true }, ...fields],
-    rounds.map(({ label, result }) => ({
-      cells: [result.stopped ? `${label} (stopped)` : label, ...fields.map(({ cell }) => cell(result))],
-      figures: result.all,
-      operations: result.operations,
-    })),
+    rounds.flatMap(({ label, result }): RequestRow[] => [
+      {
+        cells: [result.stopped ? `${label} (stopped)` : label, ...fields.map(({ cell }) => cell(result))],
+        figures: result.all,
+        operations: result.operations,
+      },
+      ...listRows(result).slice(result.operations.length).map((row) => (
+        { cells: [refreshRow, ...fields.map(() => "")], figures: row, operations: [row] }
+      )),
+    ]),
   );
 }

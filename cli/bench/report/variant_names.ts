@@ -1,12 +1,11 @@
 /** Names the variants of a run by what differs between them. The words are in the rows of `options.ts`. */
-import type { Side } from "../comparison.ts";
 import { type BenchFlagRows, benchFlagRows, type ListRow } from "../options.ts";
 import { differInTls, type SavedRun } from "../saved_run.ts";
-import { nameProduct } from "./names.ts";
+import { type Named, nameProduct } from "./names.ts";
 
 type Parameters = SavedRun["parameters"];
 
-export interface VariantNames extends Pick<Side, "name" | "subject"> {
+export interface VariantNames extends Named {
   /** The name in JSON, such as `--fsync-delay 2ms`. */
   readonly jsonName: string;
 }
@@ -31,7 +30,7 @@ export function describeListValue(flag: string, parameters: Parameters): string 
 
 /** @param label The value as the user typed it. */
 function nameForJson(flag: string, label: string): string {
-  if (/^(servers|observers|connections|keys)$/.test(flag)) {
+  if (findListRow(flag).isCount) {
     return `${label} ${label === "1" ? flag.slice(0, -1) : flag}`;
   }
   return flag in benchFlagRows ? `--${flag} ${label}` : `${flag}=${label}`;
@@ -48,7 +47,7 @@ export function nameListVariants(
 ): VariantNames[] {
   const number = (names: readonly string[]) =>
     names.map((name, at) => names.indexOf(name) === names.lastIndexOf(name) ? name : `${name} (#${at + 1})`);
-  const { noun, isCondition } = findListRow(flags[0]);
+  const { noun, isCondition, isCount } = findListRow(flags[0]);
   const names = number(
     variants.map(({ parameters }) =>
       [noun?.(parameters) ?? [], flags.map((flag) => describeListValue(flag, parameters))].flat().join(" ")
@@ -57,9 +56,13 @@ export function nameListVariants(
   const jsonNames = number(
     variants.map(({ labels }) => flags.map((flag, at) => nameForJson(flag, labels[at])).join(", ")),
   );
-  return names.map((name, at) => (
-    { name, ...isCondition && { subject: `servers with ${name}` }, jsonName: jsonNames[at] }
-  ));
+  return names.map((name, at) => ({
+    name,
+    ...isCondition && { subject: `servers with ${name}` },
+    isPlural: isCondition || noun !== undefined ||
+      (isCount && readListValue(flags[0], variants[at].parameters) !== "1"),
+    jsonName: jsonNames[at],
+  }));
 }
 
 /** @returns `A (…)` and `B (…)`, naming what differs between the runs, or else their files or addresses. */

@@ -18,6 +18,8 @@ const { runRound } = round;
 
 /** The requests of one round, without those that close sessions. */
 export interface ReceivedRound {
+  /** The number of watches of each path when the warm-up begins. */
+  readonly watchers: readonly number[];
   readonly warmUp: readonly Received[];
   readonly measured: readonly Received[];
 }
@@ -43,13 +45,16 @@ export async function runVirtually(words: string, servers: readonly VirtualServe
   using _workers = spyOn(remote, "RemoteLoad").mockImplementation(createLocalWorker as never);
   using _round = spyOn(round, "runRound").mockImplementation(async (plan, options) => {
     let warmMs = 0;
+    let watchers: number[] = [];
     const onStart = () => {
       virtual.beginLoad();
+      watchers = virtual.countWatchers();
       warmMs = performance.now() + plan.warmUpMs;
     };
     const outcome = await virtual.serve(() => runRound(plan, { ...options, onStart }));
     const requests = virtual.received.filter(({ op }) => op !== OpCode.closeSession);
     rounds.push({
+      watchers,
       warmUp: requests.filter(({ atMs }) => atMs < warmMs),
       measured: requests.filter(({ atMs }) => atMs >= warmMs),
     });

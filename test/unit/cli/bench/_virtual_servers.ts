@@ -2,9 +2,9 @@
 import { jest, spyOn } from "bun:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { JuteReader } from "../../../../src/jute/reader.ts";
-import { ErrorCode } from "../../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { ByteWriter, frame } from "../../../wire/frames.ts";
+import { type VirtualClient, VirtualTree } from "./_virtual_tree.ts";
 
 /** A request waits for its turn, then for its latency, and then for the earlier replies of its session. */
 export interface VirtualServer {
@@ -17,6 +17,12 @@ export interface VirtualServer {
   readonly hasBatches?: boolean;
   /** From when to when it serves nothing, from the start of the load. */
   readonly hangsMs?: readonly [number, number];
+  /** When it closes its connections, from the start of the load. Their watches end, and their requests. */
+  readonly closesAtMs?: number;
+  /** How long its watch event with this number takes; Infinity loses the event (default: 0). */
+  eventMs?(number: number): number;
+  /** If true, it answers setWatches without doing anything. */
+  readonly ignoresSetWatches?: boolean;
 }
 
 export interface Session {
@@ -38,7 +44,6 @@ export interface Received {
   readonly replyMs: number;
 }
 
-type Send = (message: ByteWriter) => void;
 type Handlers = Record<string, (...all: unknown[]) => void>;
 
 const writeOps: readonly number[] = [
@@ -53,38 +58,6 @@ const writeOps: readonly number[] = [
 /** The resolution of virtual time. Its multiples are exact as floats, and in nanoseconds. */
 export const stepMs = 1 / 64;
 
-/** Has just enough of a tree for the watch load and the locks. Sets and reads of other paths succeed. */
-class Tree {
-  readonly #znodes = new Map<string, Uint8Array | null>();
-  readonly #watchers = new Map<string, Send[]>();
-  #sequence = 0;
-
-  serve(request: JuteReader, send: Send, close: () => void): void {
-    const [xid, op] = [request.int(), request.int()];
-    const reply = (code = 0) => new ByteWriter().int(xid).long(0).int(code);
-    if (op === OpCode.closeSession) return close();
-    if (op === OpCode.ping || op === OpCode.multi) return send(reply());
-    let path = request.string()!;
-    if (op === OpCode.create) {
-      if (path.endsWith("-")) path += String(this.#sequence++).padStart(10, "0");
-      if (this.#znodes.has(path)) return send(reply(ErrorCode.nodeExists));
-      this.#znodes.set(path, request.buffer());
-    } else if (op === OpCode.getChildren) {
-      const names = [...this.#znodes.keys()].map((each) => each.slice(path.length + 1));
-      return send(names.reduce((list, name) => list.buffer(Buffer.from(name)), reply().int(names.length)));
-    } else if (op === OpCode.getData) {
-      if (path.includes("/lock") && !this.#znodes.has(path)) return send(reply(ErrorCode.noNode));
-      if (request.bool()) this.#watchers.set(path, [...this.#watchers.get(path) ?? [], send]);
-      return send(reply().buffer(this.#znodes.get(path) ?? new Uint8Array()));
-    } else if (op === OpCode.delete || op === OpCode.setData) {
-      this.#znodes.delete(path);
-      for (const watcher of this.#watchers.get(path) ?? []) watcher(new ByteWriter().int(-1).long(0).int(0));
-      this.#watchers.delete(path);
-    }
-    send(reply());
-  }
-}
-
 /** The first server has port 1, the second port 2, and so on. */
 export class VirtualServers {
   /** The requests of the current load, without pings. */
@@ -92,7 +65,10 @@ export class VirtualServers {
   readonly #servers;
   /** In order of time. */
   readonly #replies: { atMs: number; send(): void }[] = [];
-  #tree = new Tree();
+  #tree = new VirtualTree();
+  #events = 0;
+  /** Closes each connection that its server will close. */
+  #closings: { readonly afterMs: number; close(): void }[] = [];
   #beganMs = Infinity;
   #needsTurn = false;
 
@@ -100,11 +76,16 @@ export class VirtualServers {
     this.#servers = servers.map((server) => ({ server, freeMs: 0, fsyncBeginsMs: -Infinity }));
   }
 
+  /** The number of watches of each path. */
+  countWatchers(): number[] {
+    return this.#tree.countWatchers();
+  }
+
   /** Call when the sessions of a load are open. */
   beginLoad(): void {
     this.#beganMs = performance.now();
-    this.#tree = new Tree();
     this.received = [];
+    for (const { afterMs, close } of this.#closings) this.#schedule(this.#beganMs + afterMs, close);
   }
 
   /** Lets virtual time pass until the work ends. The timers must be fake. */
@@ -116,6 +97,8 @@ export class VirtualServers {
       ((run: () => void) => run()) as never,
     );
     this.#beganMs = Infinity;
+    this.#tree = new VirtualTree();
+    this.#closings = [];
     const result = work();
     let hasEnded = false;
     void Promise.allSettled([result]).then(() => hasEnded = true);
@@ -133,7 +116,20 @@ export class VirtualServers {
 
   #accept(port: number, socket: Handlers) {
     const session: Session = { server: this.#servers[port - 1].server, pending: 0, lastReplyMs: 0 };
-    const send: Send = (message) => socket.data(raw, frame(message.bytes()));
+    const { closesAtMs, eventMs, ignoresSetWatches } = session.server;
+    let isClosed = false;
+    const send = (message: ByteWriter) => socket.data(raw, frame(message.bytes()));
+    const close = () => {
+      isClosed = this.#needsTurn = true;
+      socket.close(raw);
+    };
+    const sendEvent = (event: ByteWriter) => {
+      const ms = eventMs?.(this.#events++) ?? 0;
+      if (ms === 0) send(event);
+      else if (ms < Infinity) this.#schedule(performance.now() + ms, () => send(event));
+    };
+    const client: VirtualClient = { send, sendEvent, close, ignoresSetWatches };
+    if (closesAtMs !== undefined) this.#closings.push({ afterMs: closesAtMs, close });
     const receive = (bytes: Uint8Array) => {
       const readInt = (at: number) => new JuteReader(bytes, at).int();
       const op = session.timeoutMs === undefined ? OpCode.createSession : readInt(4);
@@ -150,15 +146,12 @@ export class VirtualServers {
           replyMs,
         });
       }
-      this.#replies.splice(this.#replies.findLastIndex(({ atMs }) => atMs <= replyMs) + 1, 0, {
-        atMs: replyMs,
-        send: () => {
-          session.pending--;
-          this.#needsTurn ||= op === OpCode.createSession || op === OpCode.closeSession;
-          if (op !== OpCode.createSession) {
-            this.#tree.serve(new JuteReader(bytes), send, () => socket.close(raw));
-          } else send(new ByteWriter().int(0).int(60_000).long(1).buffer(new Uint8Array(16)).bool(false));
-        },
+      this.#schedule(replyMs, () => {
+        session.pending--;
+        if (isClosed) return;
+        this.#needsTurn ||= op === OpCode.createSession;
+        if (op !== OpCode.createSession) this.#tree.serve(new JuteReader(bytes), client);
+        else send(new ByteWriter().int(0).int(60_000).long(1).buffer(new Uint8Array(16)).bool(false));
       });
     };
     const raw = {
@@ -171,6 +164,10 @@ export class VirtualServers {
       },
     };
     return raw;
+  }
+
+  #schedule(atMs: number, send: () => void): void {
+    this.#replies.splice(this.#replies.findLastIndex((each) => each.atMs <= atMs) + 1, 0, { atMs, send });
   }
 
   #findReplyMs(port: number, op: number): number {

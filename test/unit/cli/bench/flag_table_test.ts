@@ -19,6 +19,7 @@ test.each<[string, object]>([
   ["--value-size 7-9", { valueBytesMin: 7, valueBytesMax: 9 }],
   ["--keys 7 --distribution zipf --depth 3", { keyCount: 7, distribution: "zipf", depth: 3 }],
   ["--connections 7 --in-flight 3 --workers 2", { connections: 7, inFlight: 3, workers: 2 }],
+  ["--watches 7", { watches: 7 }],
   ["--rate 7 --duration 2s --warmup 3s", { rate: 7, durationMs: 2000, warmUpMs: 3000 }],
   ["--ops 7 --session-timeout 3s --seed 5", { ops: 7, sessionTimeoutMs: 3000, seed: 5 }],
   ["--goal p99<5ms", { durationMs: 3000, warmUpMs: 500 }],
@@ -38,7 +39,7 @@ test.each<[string, object]>([
 });
 
 test.each<[string, object]>([
-  ...["servers", "observers", "connections", "in-flight", "value-size", "keys", "rate"]
+  ...["servers", "observers", "connections", "watches", "in-flight", "value-size", "keys", "rate"]
     .map((
       list,
     ): [string, object] => [`--servers 3 --${list} 1,3`, {
@@ -61,6 +62,14 @@ test.each<[string, object]>([
     remarks: [expect.stringMatching(/^snapCount=1,500 is/)],
   }],
   ["--goal p99<5ms", { figure: "highestRate", goal: { conditions: [{ limitMs: 5 }] } }],
+  ...[
+    "--watches 1k",
+    "--watches 0 --mix lock",
+    "--watches 1k --connections 20001 --workers 2",
+    "--watches 0,1 --mix multi --goal refresh:max<1s",
+    "--watches 1 --mix sync --keys 7 --depth 2 --value-size 7",
+  ]
+    .map((words): [string, object] => [words, { remarks: [] }]),
   ["--rate 7", { figure: "p50Ms" }],
   ["--kill-leader", { figure: "pauseMs", faults: [{ action: "kill", atMs: 5000 }] }],
   ["--fault pause:1@2s", { figure: "pauseMs", faults: [{ action: "pause", atMs: 2000 }] }],
@@ -106,6 +115,13 @@ test.each([
     .map((
       words,
     ) => [`--mix connect ${words}`, `--mix connect cannot be combined with ${words.split(" ")[0]}`]),
+  ["--watches 1001", "--watches 1001 needs as many keys, but there are 1000: raise --keys"],
+  ["--watches 10 --keys 10,9", "--watches 10 needs as many keys, but there are 9"],
+  ["--watches 1k --connections 20001", "watches that one process of the bench holds: add --workers"],
+  ...["watch", "connect", "lock", "herd-lock"]
+    .map((mix) => [`--watches 0,1 --mix ${mix}`, `--mix ${mix} cannot be combined with --watches`]),
+  ...["--watches 0", "--watches 1 --mix get,create"]
+    .map((words) => [`${words} --goal refresh:max<1s`, "--goal refresh:max<1s needs refreshes"]),
   ["--goal create:p99<5ms", "--mix has no create operation"],
   ["--fault kill:1@3s --duration 3s", "is after the end of the run"],
 ])("%s is refused", (words, problem) => {

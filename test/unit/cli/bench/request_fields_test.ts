@@ -17,6 +17,7 @@ const plan: BenchPlan = {
   distribution: "uniform",
   depth: 3,
   connections: 1,
+  watches: 0,
   inFlight: 1,
   warmUpMs: 0,
   durationMs: 1000,
@@ -56,7 +57,12 @@ describe("the fields of requests", () => {
 
 describe("the layout", () => {
   test("every key's and every created znode's parent is made before it", () => {
-    const made = listDirectories(root, ["get", "create", "create-ephemeral", "watch"], {
+    const made = listDirectories(root, {
+      ...plan,
+      mix: (["get", "create", "create-ephemeral", "watch"] as const).map((operation) => ({
+        operation,
+        weight: 1,
+      })),
       keyCount: 250,
       depth: 2,
     });

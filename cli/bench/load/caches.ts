@@ -1,0 +1,115 @@
+/** The caches of a worker, which are filled before its load, and compared with the servers after it. */
+import { formatCount } from "../../lib/kit/text/quantities.ts";
+import { sumOf } from "../statistics.ts";
+import type { BenchConnection } from "./bench_connection.ts";
+import { Cache, type CacheHost } from "./cache.ts";
+import { CacheLog, type CacheRecords } from "./cache_log.ts";
+import { readKeyAtEnd } from "./layout.ts";
+import { type BenchPlan, findAddedWaitMs } from "./plan.ts";
+import type { RequestFields } from "./request_fields.ts";
+
+const pollMs = 10;
+/** The caches take turns to fill and to compare, with about this many requests at once. */
+const requestsAtOnce = 5_000;
+/** Filling and comparing end after this time without a reply, plus the session timeout. */
+const quietMaxMs = 5_000;
+/** An event must arrive before any reply that shows its change. It still gets this long to arrive. */
+const lateEventMs = 2_000;
+
+/** The result of comparing a worker's caches with the servers. */
+export interface CacheCheck {
+  /** Entries that are older than their server's znode, and got no event. */
+  readonly stale: number;
+  /** Caches that could not be compared, because no server answered. */
+  readonly unchecked: number;
+  /** Number of refused requests, by the name of their error. */
+  readonly errors: Record<string, number>;
+  /** What has happened since the last tick. */
+  readonly records: CacheRecords;
+}
+
+export class Caches implements CacheHost {
+  readonly plan: BenchPlan;
+  readonly fields: RequestFields;
+  readonly log = new CacheLog();
+  readonly errors: Record<string, number> = {};
+  replies = 0;
+  readonly #all = new Map<BenchConnection, Cache>();
+  #isStopped = false;
+
+  constructor(plan: BenchPlan, fields: RequestFields, connections: readonly BenchConnection[]) {
+    this.plan = plan;
+    this.fields = fields;
+    for (const connection of connections) this.#all.set(connection, new Cache(connection, this));
+  }
+
+  get(connection: BenchConnection): Cache {
+    return this.#all.get(connection)!;
+  }
+
+  /** @param end Where the event ends in `bytes`. Its last field is its path. */
+  onEvent(connection: BenchConnection, bytes: Uint8Array, end: number): void {
+    this.get(connection).onEvent(readKeyAtEnd(bytes, end));
+  }
+
+  /** @throws {Error} The servers refuse a read, or stop answering. */
+  async fill(): Promise<void> {
+    const isFilled = await this.#runInTurns((cache) => cache.fill());
+    const refused = sumOf(Object.values(this.errors));
+    if (refused > 0) {
+      throw new Error(
+        `the servers refused ${formatCount(refused, "read")} with a watch (${Object.keys(this.errors)}). ` +
+          "If their memory for watches is full, give them more memory, or lower --watches",
+      );
+    }
+    if (!isFilled) throw new Error("the servers stopped answering while the connections filled their caches");
+  }
+
+  /** Call when no worker writes any more. */
+  async check(): Promise<CacheCheck> {
+    const all = [...this.#all.values()];
+    const countStale = () => sumOf(all.map((cache) => cache.countStale()));
+    await this.#runInTurns((cache) => cache.compare());
+    await this.#waitUntil(
+      () => countStale() === 0 && all.every(({ inFlight }) => inFlight === 0),
+      lateEventMs,
+    );
+    // A cache without a connection may still get its events when it sets its watches again.
+    const checked = all.filter(({ isCompared, isIdle }) => isCompared && isIdle);
+    return {
+      stale: sumOf(checked.map((cache) => cache.countStale())),
+      unchecked: all.length - checked.length,
+      errors: this.errors,
+      records: this.log.drain(),
+    };
+  }
+
+  /** Ends {@link fill} or {@link check} early. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Begins the work of a few caches at a time. @returns False if the servers stopped answering. */
+  #runInTurns(begin: (cache: Cache) => void): Promise<boolean> {
+    const { watches, sessionTimeoutMs } = this.plan;
+    const waiting = [...this.#all.values()];
+    let busy: Cache[] = [];
+    return this.#waitUntil(() => {
+      busy = busy.filter(({ isIdle }) => !isIdle);
+      const next = waiting.splice(0, Math.ceil(requestsAtOnce / watches) - busy.length);
+      next.forEach(begin);
+      return busy.push(...next) === 0;
+    }, quietMaxMs + sessionTimeoutMs + findAddedWaitMs(this.plan));
+  }
+
+  /** @returns False after `quietMs` without a reply. It counts polls, so a stall adds nothing. */
+  async #waitUntil(isDone: () => boolean, quietMs: number): Promise<boolean> {
+    for (let waitedMs = 0; !isDone();) {
+      if (waitedMs >= quietMs || this.#isStopped) return false;
+      const { replies } = this;
+      await new Promise((resolve) => setTimeout(resolve, pollMs));
+      waitedMs = this.replies === replies ? waitedMs + pollMs : 0;
+    }
+    return true;
+  }
+}
