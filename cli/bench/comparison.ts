@@ -7,18 +7,23 @@ import {
   isDifferent,
   mayBeCatchingUp,
 } from "./estimates.ts";
-import { pluralizeOperations } from "./goal.ts";
+import { type RoundFigures, roundFigures } from "./figures.ts";
+import type { Condition } from "./flags.ts";
+import { nameLimitedFigure, pluralizeOperations } from "./goal.ts";
 import { causesFsyncs, refreshRow } from "./load/operations.ts";
 import { computePauseDoubt } from "./outage.ts";
 import { appendVerb, getSubject, type Named } from "./report/names.ts";
 import { formatRatio } from "./report/numbers.ts";
 import { countStale, listRows, type SavedResult, type SavedRun } from "./saved_run.ts";
+import { chooseSiteRequests } from "./site_comparison.ts";
 import { computeSpread, meanOf, medianOf, splitEvenly, type Spread } from "./statistics.ts";
 
 /** How variants are compared. */
 export interface Method {
   /** The figure to compare. Under `--rate` it is the median latency, as all variants have the same rate. */
-  readonly figure: "opsPerSecond" | "p50Ms" | "highestRate" | "pauseMs";
+  readonly figure: "opsPerSecond" | "p50Ms" | "highestRate" | "pauseMs" | "goalMs" | "slowestSiteMs";
+  /** For `goalMs`: the condition of the goal that limits this figure. */
+  readonly condition?: Condition;
   /**
    * Source of the variants; a plain run is a "list" with one item. Runs from "files" were not interleaved.
    */
@@ -111,9 +116,14 @@ const usefulRangeMax = 100;
 /** Under `--rate`, earlier releases counted up to this much of the bench's own timer delay as latency. */
 const oldTimerMs = 1;
 
+/** True if the figure has one value for a round, and none for its operations or over time. */
+function isRoundFigure(name: string): name is keyof RoundFigures {
+  return roundFigures.some((figure) => figure.name === name);
+}
+
 /** @returns 0 if the result has no samples of the figure. */
 export function readFigure(result: SavedResult, name: Method["figure"] | "p99Ms", operation = "all"): number {
-  if (name === "highestRate" || name === "pauseMs") return result[name] ?? 0;
+  if (isRoundFigure(name)) return result[name] ?? 0;
   const row = operation === "all"
     ? result.all
     : listRows(result).find((each) => each.operation === operation);
@@ -137,7 +147,7 @@ function findRatios(
 
 function comparePair(
   sides: readonly Side[],
-  { figure, source }: Method,
+  { figure, source, condition }: Method,
   allSides: readonly Side[],
 ): Comparison | null {
   const tookTurns = source !== "files";
@@ -171,7 +181,9 @@ function comparePair(
   const { mix, rate } = sides[0].parameters;
   // Saved runs are also compared by operation: one may be clearly slower while the total rate is uncertain.
   const rows = [...names.toSorted((one, other) => mix[other] - mix[one]), ...refreshes];
-  const operations = rows.length > 1 && (figure === "p50Ms" || !tookTurns) ? rows : [];
+  const operations = rows.length > 1 && (figure === "p50Ms" || (figure === "opsPerSecond" && !tookTurns))
+    ? rows
+    : [];
   const wanted = [
     { figure, operation: "all" },
     ...operations.map((operation) => ({ figure: "p50Ms" as const, operation })),
@@ -215,7 +227,16 @@ function comparePair(
   const shown = chooseHeadlineEstimate(selectDecisiveEstimates(estimates));
   const requests = pluralizeOperations(shown.operation === "all" ? names : [shown.operation]);
   const describe = isDifferent(shown) ? describeDifference : describeTie;
-  const text = describe(shown, sides, requests);
+  const siteRequests = chooseSiteRequests(sides[0].parameters).plural;
+  const basis = {
+    opsPerSecond: "",
+    p50Ms: `the median latency of ${requests}`,
+    highestRate: "the highest rate",
+    pauseMs: "the slowest request",
+    goalMs: condition ? `the ${nameLimitedFigure(condition)}` : "",
+    slowestSiteMs: `the median latency of ${siteRequests} in the slowest site`,
+  }[shown.figure];
+  const text = describe(shown, sides, { requests, basis });
   const slower = toSlowdown(shown.ratio, shown.figure);
   return { comparison, verdict: { ...shown, isDifferent: isDifferent(shown), slower, text, estimates } };
 }
@@ -244,11 +265,17 @@ function selectDecisiveEstimates(estimates: readonly FigureEstimate[]): FigureEs
   return [main, ...others.filter((each) => !isSideEffect(each))];
 }
 
+/** The requests that a verdict is about, and its figure in words; "" for the rate. */
+interface Wording {
+  readonly requests: string;
+  readonly basis: string;
+}
+
 /** Describes a difference. The variant with the larger figure is named first, so the ratio exceeds 1. */
 function describeDifference(
   { ratio, low, high, figure }: FigureEstimate,
   sides: readonly Side[],
-  requests: string,
+  { requests, basis }: Wording,
 ) {
   const sorted = ratio > 1 ? sides.toReversed() : sides;
   const [more, less] = [sorted[0], getSubject(sorted[1])];
@@ -257,19 +284,22 @@ function describeDifference(
   const format = (value: number) => formatRatio(value, factor < 2 && to / from < 1.15 ? 1 : factor);
   const range = to / from > usefulRangeMax ? `at least ${format(from)}` : `${format(from)} to ${format(to)}`;
   const times = `${format(factor)} times (${range})`;
-  return {
-    opsPerSecond: `${appendVerb(more, "do", "does")} ${times} as many ${requests} as ${less}.`,
-    p50Ms: `${appendVerb(more, "are", "is")} ${times} slower than ${less}, ` +
-      `by the median latency of ${requests}.`,
-    highestRate: `${appendVerb(more, "meet")} the goal at ${times} the rate of ${less}.`,
-    pauseMs: `With ${sorted[0].name}, the slowest request takes ${times} as long as with ${sorted[1].name}.`,
-  }[figure];
+  switch (figure) {
+    case "opsPerSecond":
+      return `${appendVerb(more, "do", "does")} ${times} as many ${requests} as ${less}.`;
+    case "highestRate":
+      return `${appendVerb(more, "meet")} the goal at ${times} the rate of ${less}.`;
+    case "pauseMs":
+      return `With ${sorted[0].name}, the slowest request takes ${times} as long as with ${sorted[1].name}.`;
+    default:
+      return `${appendVerb(more, "are", "is")} ${times} slower than ${less}, by ${basis}.`;
+  }
 }
 
 function describeTie(
   estimate: FigureEstimate,
   sides: readonly Side[],
-  requests: string,
+  { basis }: Wording,
 ): string {
   const [a, b] = sides.map(getSubject);
   const { low, high, figure, trend } = estimate;
@@ -281,19 +311,13 @@ function describeTie(
   if (high === Infinity) return `One round cannot tell ${b} from ${a}.`;
   const [slower, faster] = isDurationFigure(figure) ? [high, 1 / low] : [1 / low, high];
   const range = `${formatRatio(slower)} times slower and ${formatRatio(faster)} times faster`;
-  const basis = {
-    opsPerSecond: "",
-    p50Ms: ` by the median latency of ${requests}`,
-    highestRate: " by the highest rate",
-    pauseMs: " by the slowest request",
-  }[figure];
   const between = high / low > usefulRangeMax ? "" : `: between ${range}`;
-  return `The bench cannot tell ${b} from ${a}${basis}${between}.`;
+  return `The bench cannot tell ${b} from ${a}${basis && ` by ${basis}`}${between}.`;
 }
 
-/** @returns The rate or the median latency over time. */
+/** @returns The rate or the median latency over time; nothing for a figure of a whole round. */
 function readSeries(result: SavedResult, figure: Method["figure"], operation = "all"): number[] {
-  if (figure !== "p50Ms") return result.ratesPerSecond;
+  if (figure !== "p50Ms") return isRoundFigure(figure) ? [] : result.ratesPerSecond;
   if (operation === "all") return result.timeline?.p50Ms.filter((ms) => ms !== null) ?? [];
   return result.operations.find((each) => each.operation === operation)?.mediansMs ?? [];
 }
@@ -370,7 +394,6 @@ function isSettled(verdict: Verdict, slowerMax?: number): boolean {
 
 /** @returns A variant's speed in each third of its run; empty if the figure has no time series. */
 function measureSpeedByThirds({ total }: Side, figure: Method["figure"]): number[] {
-  if (figure === "highestRate" || figure === "pauseMs") return [];
   return splitEvenly(readSeries(total, figure), 3).map((part) =>
     isDurationFigure(figure) ? 1 / medianOf(part) : meanOf(part)
   );

@@ -80,6 +80,14 @@ export const roundFigures = [
   { name: "readsStoppedMs", csv: "reads_stopped_ms", title: "reads stopped ms", format: formatInteger },
   // From the first fault on: the longest wait of one request.
   { name: "pauseMs", csv: "slowest_request_ms", title: "slowest request ms", format: formatInteger },
+  // Only if layouts with sites are compared: see `site_comparison.ts`.
+  { name: "goalMs", csv: "goal_latency_ms", title: "goal's latency ms", format: formatMilliseconds },
+  {
+    name: "slowestSiteMs",
+    csv: "slowest_site_p50_ms",
+    title: "slowest site p50 ms",
+    format: formatMilliseconds,
+  },
   {
     name: "watchEventsPerHandOver",
     csv: "watch_events_per_hand_over",

@@ -21,12 +21,13 @@ import { tickMs } from "./load/tick.ts";
 import { checkLeaderCanMove, checkQuorumHolds } from "./network_delay.ts";
 import { nameListVariants, type VariantNames } from "./report/variant_names.ts";
 import { buildParameters } from "./result.ts";
+import { chooseSiteMethod } from "./site_comparison.ts";
 import { maxOf, sumOf } from "./statistics.ts";
 
 /** One configuration to measure: a set of servers and a load. */
 export interface Variant extends VariantNames {
   readonly load: LoadPlan;
-  /** The variant's column heading: its list value as the user wrote it, or else `A` or `B`. */
+  /** The variant's column heading: its list value as the user wrote it. `namePair` replaces `A` and `B`. */
   readonly label: string;
   /** The servers of `--against`; undefined for those of `-s` or `--servers`. */
   readonly against?: string;
@@ -129,13 +130,17 @@ export function readQuestion(flags: BenchFlags): Question {
   if (against !== undefined) {
     variants.push({ ...nameSide("B"), load: { ...loads[0], ensemble: undefined }, against });
   }
-  const figure = isSearch ? "highestRate" : faults.length > 0 ? "pauseMs" : rate ? "p50Ms" : "opsPerSecond";
+  const { figure, condition }: Pick<Method, "figure" | "condition"> = isSearch || faults.length > 0
+    ? { figure: isSearch ? "highestRate" : "pauseMs" }
+    : chooseSiteMethod(variants.map(({ load }) => buildParameters(load)), flags.goal) ??
+      { figure: rate ? "p50Ms" : "opsPerSecond" };
   return {
     variants,
     list: listFlags[0],
     goal,
     faults,
     figure,
+    condition,
     source: against === undefined ? "list" : "against",
     slowerMax: flags.failIfSlower,
     hasRoundsFlag: flags.rounds !== undefined,

@@ -5,6 +5,7 @@ import { namePair } from "./report/variant_names.ts";
 import { checkHtmlFileWritable, type OutputFlags, writeReport } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import { averageRounds, findDifferences, readSavedRun } from "./saved_run.ts";
+import { chooseSiteMethod, measureSlowestSiteMs } from "./site_comparison.ts";
 
 /** Compares two saved runs. @throws {CliError} If a file is not a saved run, or the loads differ. */
 export function runCompare(
@@ -20,13 +21,14 @@ export function runCompare(
     );
   }
   const names = namePair(runs, files);
-  const sides = runs.map((run, at) => ({
-    ...run,
-    name: names[at].name,
-    label: "AB"[at],
-    total: averageRounds(run.results),
-  }));
-  const figure = runs[0].parameters.rate === null ? "opsPerSecond" : "p50Ms";
+  const bySite = chooseSiteMethod(runs.map(({ parameters }) => parameters));
+  const sides = runs.map((run, at) => {
+    const results = run.results.map((result) =>
+      bySite ? { ...result, slowestSiteMs: measureSlowestSiteMs(result, run.parameters) } : result
+    );
+    return { ...run, ...names[at], results, total: averageRounds(results) };
+  });
+  const figure = bySite?.figure ?? (runs[0].parameters.rate === null ? "opsPerSecond" : "p50Ms");
   const method: Method = { figure, source: "files", slowerMax: flags.failIfSlower };
   const [found] = compare(sides, method);
   const presentation = present(sides, { ...method, files });

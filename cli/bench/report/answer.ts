@@ -17,7 +17,6 @@ import { isCleanFaultRun } from "../faults.ts";
 import { pluralizeOperations } from "../goal.ts";
 import { adviseOnRareWrites, computePauseDoubt, isLowerBound } from "../outage.ts";
 import { differInTls } from "../saved_run.ts";
-import { listRequestKinds, readLatencyMs } from "../server_figures.ts";
 import { sumOf } from "../statistics.ts";
 import { describeFaults, describeOutage } from "./fault_lines.ts";
 import { appendVerb, beginSentence, getSubject, joinWords, type Named } from "./names.ts";
@@ -31,6 +30,7 @@ import {
 import { describeLength, type Line, type Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
 import { adviseOnLowWaits, suggestLongerRun, warnAboutShortRounds } from "./round_advice.ts";
+import { describeSiteLosses, describeSites } from "./site_lines.ts";
 
 const styles = { "pass": "green", "fail": "red", "cannot tell": "yellow", "stopped": "yellow" } as const;
 /** An interval that is wider than this factor on each side may hide that a variant is 20 % slower. */
@@ -70,6 +70,7 @@ export function buildAnswer(
   const others = [...hasOneWord ? checked : [], ...rulings].filter((each) =>
     each[1] && !final.includes(each)
   );
+  const siteLosses = describeSiteLosses(sides);
   const details: Line[][] = [
     report ? describeFaults(report, sides) : [],
     describeFreshCaches(sides),
@@ -82,38 +83,17 @@ export function buildAnswer(
       text,
     })),
     sides.flatMap((side) => describeSites(side, sides.length > 1)).map((text) => ({ text })),
-    describeSides(sides, method, report).map((text) => ({ text })),
-    verdicts.flatMap((verdict) => verdict ? { text: verdict.text } : []),
+    [...describeSides(sides, method, report), ...sides.length > 1 ? [] : siteLosses].map((text) => ({
+      text,
+    })),
+    [...verdicts.flatMap((verdict) => verdict?.text ?? []), ...sides.length > 1 ? siteLosses : []].map((
+      text,
+    ) => ({ text })),
     others.map(formatRuling),
     final.map(formatRuling),
   ];
   const shown = details.filter((lines) => lines.length > 0);
   return { answer: shown.pop() ?? [], details: shown, decision: decision ?? (report?.goal && "pass") };
-}
-
-/** @returns The median latency in each site: a sentence for reads, and one for writes. */
-function describeSites({ name, total: { sites = [] }, parameters }: Side, isNamed: boolean): string[] {
-  const { mix, connections, ensemble } = parameters;
-  const begin = (text: string) => isNamed ? `With ${name}, ${text}` : text[0].toUpperCase() + text.slice(1);
-  const sentences = listRequestKinds(mix).flatMap((kind) => {
-    const medians = sites.flatMap((figures) => {
-      const ms = readLatencyMs(figures, kind);
-      return ms === null ? [] : `${formatMilliseconds(ms)} ms in site ${figures.site}`;
-    });
-    return medians.length === 0
-      ? []
-      : begin(`the median latency of ${kind.plural} is ${joinWords(medians)}.`);
-  });
-  // With fewer connections than servers, the last servers get none.
-  const idle = sites.find(({ site, p50Ms }) =>
-    p50Ms === null && connections <= sumOf(ensemble?.sites?.slice(0, site - 1) ?? [])
-  );
-  if (idle === undefined || sentences.length === 0) return sentences;
-  const servers = ensemble!.servers + (ensemble!.observers ?? 0);
-  return [
-    ...sentences,
-    begin(`site ${idle.site} got no connection. --connections ${servers} gives each server one.`),
-  ];
 }
 
 /** @returns A line if the caches were compared with the servers, and all were right. */

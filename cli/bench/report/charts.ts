@@ -7,7 +7,6 @@ import { pluralizeOperations } from "../goal.ts";
 import { refreshRow } from "../load/operations.ts";
 import { tickMs } from "../load/tick.ts";
 import { readTimelineMs, type SavedResult } from "../saved_run.ts";
-import { listRequestKinds, readLatencyMs } from "../server_figures.ts";
 import { maxOf, meanOf, splitEvenly, sumOf } from "../statistics.ts";
 import { formatInteger, formatLatency } from "./numbers.ts";
 
@@ -99,22 +98,6 @@ export function chartVariants(sides: readonly Side[], figure: Method["figure"]):
     })),
   }));
   return [...chartRounds(sides, figure), chartRates(sides), ...latencies].filter(hasValues);
-}
-
-/** @returns For reads and for writes, the median latency in each site. None without sites. */
-export function chartSites(sides: readonly Side[]): Chart[] {
-  const count = maxOf(sides.map(({ total }) => total.sites?.length ?? 0));
-  return listRequestKinds(sides[0].parameters.mix).map((kind): Chart => ({
-    title: `Median latency of ${kind.plural} by site`,
-    // An empty tick at each end keeps the dots off the edges.
-    x: { ticks: [...Array(count + 2).keys()], text: (at) => at > 0 && at <= count ? `site ${at}` : "" },
-    y: latencyAxis,
-    hasDots: true,
-    lines: sides.map(({ name, total: { sites = [] } }) => ({
-      name: sides.length === 1 ? "all" : name,
-      points: sites.map((figures) => [figures.site, readLatencyMs(figures, kind)]),
-    })),
-  })).filter(hasValues);
 }
 
 /** @returns The percentage of requests in each latency bucket, with four buckets per doubling. */

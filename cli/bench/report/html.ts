@@ -3,6 +3,7 @@ import type { Cell } from "../../lib/kit/text/table.ts";
 import { renderChart } from "./charts.ts";
 import { formatCell, toSingleLine } from "./formats.ts";
 import type { Line, Presentation } from "./presentation.ts";
+import { renderSiteChart } from "./site_chart.ts";
 import type { Table } from "./tables.ts";
 
 /**
@@ -11,9 +12,9 @@ import type { Table } from "./tables.ts";
  * scrolls sideways would hide the last digits of a number.
  */
 const style = `
-:root { color-scheme: light dark; --line: light-dark(#e1e6e3, #2b3430); --quiet: light-dark(#5b6862, #95a39c); }
+:root { color-scheme: light dark; --line: light-dark(#e1e6e3, #2b3430); --quiet: light-dark(#5b6862, #95a39c); --paper: light-dark(#fff, #111513); }
 body { max-width: 1040px; margin: 0 auto; padding: 20px 24px; font: 14px/1.5 system-ui, sans-serif; overflow-wrap: anywhere;
-  font-variant-numeric: tabular-nums; background: light-dark(#fff, #111513); color: light-dark(#17201c, #e3e9e6); }
+  font-variant-numeric: tabular-nums; background: var(--paper); color: light-dark(#17201c, #e3e9e6); }
 h1 { font-size: 20px; line-height: 1.3; font-weight: 600; margin: 0 0 6px; } .head, th, dl, li, .dim { color: var(--quiet); } p { margin: 2px 0; }
 section { margin: 14px 0; overflow-x: auto; } section:empty { display: none; }
 .green, .red, .yellow, .bold, figcaption { font-weight: 600; }
@@ -30,6 +31,7 @@ li > * { display: inline-block; margin-right: 6px; } i { width: 14px; height: 3p
 svg { display: block; } text { font-size: 11px; fill: var(--quiet); } circle, .mark text { fill: currentcolor; }
 path { fill: none; stroke: currentcolor; stroke-width: 1.6; stroke-linejoin: round; } .grid { stroke: var(--line); stroke-width: 1; }
 .missed { stroke-width: 2; color: light-dark(#b3261e, #ff9c93); } .mark path { stroke-width: 1; stroke-dasharray: 4 3; } rect { fill: currentcolor; opacity: 0.07; }
+.bar { opacity: 1; } .name text { font-weight: 600; } .name text, .value text { fill: currentcolor; stroke: var(--paper); stroke-width: 3px; paint-order: stroke; }
 dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; font-size: 12px; }
 @media screen and (max-width: 720px) {
   table, tbody, tr { display: block; white-space: normal; } tr { margin-bottom: 14px; } tr:first-child, td:empty { display: none; }
@@ -69,6 +71,8 @@ export function formatHtml(
   const isNarrow = tables.some(({ isComparison, columns }) =>
     isComparison && columns.length <= 5 && columns.map(({ title }) => title).join("").length <= 40
   );
+  const drawChart = (chart: typeof charts[number]) =>
+    "variants" in chart ? renderSiteChart(chart) : renderChart(chart);
   const tablesHtml = each(tables, renderTable);
   return `<!doctype html>
 <html lang="en">
@@ -82,7 +86,7 @@ ${each(details.toReversed(), (lines) => `<section>${each(lines, element("p"))}</
 <section class="head">${paragraphs(head)}</section>
 <section class="remarks">${paragraphs(remarks)}</section>
 ${isNarrow ? "" : tablesHtml}
-<section class="charts">${isNarrow ? tablesHtml : ""}${each(charts, renderChart)}</section>
+<section class="charts">${isNarrow ? tablesHtml : ""}${each(charts, drawChart)}</section>
 <dl>${each(facts, ([label, fact]) => `<dt>${label}</dt><dd>${text(fact)}</dd>`)}</dl>
 </html>
 `;

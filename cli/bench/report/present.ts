@@ -4,7 +4,7 @@ import { compare, type Method, type Side, type Verdict } from "../comparison.ts"
 import { listRows } from "../saved_run.ts";
 import { buildAnswer } from "./answer.ts";
 import { describeBottlenecks } from "./bottleneck.ts";
-import { chartRound, chartSites, chartSteps, chartVariants } from "./charts.ts";
+import { chartRound, chartSteps, chartVariants } from "./charts.ts";
 import { appendTls, nameProduct } from "./names.ts";
 import { formatInteger, formatSeconds } from "./numbers.ts";
 import { drawHistogram, drawRateSparkline } from "./plots.ts";
@@ -21,6 +21,8 @@ import {
   warnIfInMemory,
 } from "./presentation.ts";
 import type { Report, ReportedResult } from "./report.ts";
+import { chartSites } from "./site_chart.ts";
+import { explainLayouts } from "./site_lines.ts";
 import { type RequestRow, tabulateRequests, tabulateRounds, tabulateVariants } from "./tables.ts";
 import { describeListValue } from "./variant_names.ts";
 
@@ -38,10 +40,14 @@ export function present(sides: readonly Side[], sources: Sources, report?: Repor
   const verdicts = compare(sides, sources).map((found) => found?.verdict);
   const isPair = sources.source !== "list";
   const body = presentBody(sides, verdicts.flatMap((verdict) => verdict ?? []), sources, report);
+  const { head, facts } = isPair
+    ? describePair(sides, sources, report)
+    : describeList(sides, sources, report!);
   return {
-    ...isPair ? describePair(sides, sources, report) : describeList(sides, sources, report!),
+    head: [...head, ...explainLayouts(sides)],
+    facts,
     ...body,
-    charts: [...chartSites(sides), ...body.charts],
+    charts: [...chartSites(sides, report?.goal?.conditions), ...body.charts],
     remarks: [...sources.remarks ?? [], ...new Set(sides.flatMap(warnIfInMemory)), ...body.remarks],
     ...buildAnswer(sides, verdicts, sources, report),
     bottleneck: describeBottlenecks(sides),
@@ -128,9 +134,9 @@ function presentComparison(
 ): Body {
   // If the report has a total for a variant, use that one: it also says whether the goal was met.
   const totals = sides.map(({ total }, at) => report?.results.find(({ variant }) => variant === at) ?? total);
-  const runs = sides.flatMap(({ name, label, results }, at) =>
+  const runs = sides.flatMap(({ name, results }, at) =>
     list ? { name, result: totals[at] } : results.map((result, round) => (
-      { name: results.length > 1 ? `${label}, round ${round + 1}` : label, result }
+      { name: results.length > 1 ? `${"AB"[at]}, round ${round + 1}` : "AB"[at], result }
     ))
   );
   const remarks = [...collectRemarks(runs), ...runs.flatMap(describeMissedLimits)];

@@ -12,6 +12,7 @@ import { formatQuota } from "./cores.ts";
 import type { Chart } from "./charts.ts";
 import { formatMilliseconds, formatSeconds } from "./numbers.ts";
 import type { Report } from "./report.ts";
+import type { SiteChart } from "./site_chart.ts";
 import type { Table } from "./tables.ts";
 import { describeListValue } from "./variant_names.ts";
 
@@ -30,7 +31,7 @@ export interface Presentation {
   readonly tables: readonly Table[];
   /** Draws the plots for a terminal of this width. */
   plot?(width: number): string[];
-  readonly charts: readonly Chart[];
+  readonly charts: readonly (Chart | SiteChart)[];
   /** Servers, machine and date. */
   readonly facts: readonly Fact[];
   /** Caveats about the reliability of the figures. */

@@ -10,21 +10,22 @@ import {
   type Verdict,
 } from "../comparison.ts";
 import { type FaultReport, isCleanFaultRun } from "../faults.ts";
-import { computeMedians } from "../figures.ts";
+import { computeMedians, type RoundFigures } from "../figures.ts";
 import type { Condition } from "../flags.ts";
-import { type Found, judgeAgainstGoal, type Judgement } from "../goal.ts";
+import { type Found, judgeAgainstGoal, type Judgement, measureLimitedMs } from "../goal.ts";
 import type { LoadPlan } from "../load/plan.ts";
 import { describeThisMachine } from "../machine.ts";
 import { isLowerBound } from "../outage.ts";
 import { Outcome } from "../outcome.ts";
 import type { Question } from "../question.ts";
 import { buildParameters, buildResult, type LoadParameters, type Result } from "../result.ts";
+import { measureSlowestSiteMs } from "../site_comparison.ts";
 import { orderForRound } from "../statistics.ts";
 import { namePair, type VariantNames } from "./variant_names.ts";
 
 /** The measurements of one round. For a rate search, these are the measurements of its best step. */
 export interface Round extends Measurement {
-  readonly result: Result & { readonly faults?: FaultReport };
+  readonly result: Result & RoundFigures & { readonly faults?: FaultReport };
   readonly search?: { readonly found: Found; readonly steps: readonly Measurement[] };
 }
 
@@ -103,11 +104,12 @@ export function buildSides(
       failure,
     } = variant;
     const measured = rounds.slice(warmUpRounds);
-    const round = joinRounds(load, measured, ensemble, question.figure);
+    const joined = joinRounds(load, measured, ensemble, question.figure);
+    const round = { ...joined, result: addSiteFigure(joined, question) };
     const ops = load.ops && Math.round(load.ops / parts);
     const parameters = buildParameters({ ...load, durationMs: load.durationMs / parts, ops });
-    const results = measured.map(({ result }) => result);
-    const warmUps = rounds.slice(0, warmUpRounds).map(({ result }) => result);
+    const results = measured.map((each) => addSiteFigure(each, question));
+    const warmUps = rounds.slice(0, warmUpRounds).map((each) => addSiteFigure(each, question));
     return {
       name,
       subject,
@@ -127,6 +129,13 @@ export function buildSides(
   if (question.source !== "against") return sides;
   const names = namePair(sides, sides.map(({ ensembles }) => ensembles[0].hosts));
   return sides.map((side, at) => ({ ...side, ...names[at] }));
+}
+
+/** @returns The result, with the figure by which layouts with sites are compared. */
+function addSiteFigure({ outcome, result }: Round, { figure, condition }: Method): Round["result"] {
+  if (figure === "goalMs") return { ...result, goalMs: measureLimitedMs(outcome, condition!) ?? undefined };
+  if (figure !== "slowestSiteMs") return result;
+  return { ...result, slowestSiteMs: measureSlowestSiteMs(result, buildParameters(outcome.load)) };
 }
 
 /** @returns All rounds merged into one; for rate searches, the median round. */

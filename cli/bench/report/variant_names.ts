@@ -65,11 +65,14 @@ export function nameListVariants(
   }));
 }
 
-/** @returns `A (…)` and `B (…)`, naming what differs between the runs, or else their files or addresses. */
+/**
+ * @returns `A (…)` and `B (…)`, naming what differs between the runs, or else their files or addresses.
+ *   A label has only the words in the parentheses, if those differ.
+ */
 export function namePair(
   runs: readonly Omit<SavedRun, "results">[],
   sources: readonly string[],
-): VariantNames[] {
+): (VariantNames & { readonly label: string })[] {
   const nameTls = (tls?: boolean) => tls === undefined ? "TLS not recorded" : tls ? "TLS" : "no TLS";
   const nameBoth = (nameDelay: (flag: string, parameters: Parameters) => string) => {
     const traits = runs.map(({ parameters, parameters: { ensemble }, ensembles }) => {
@@ -89,15 +92,18 @@ export function namePair(
     );
     return traits.map((own, at) => {
       const text = differing.map((key) => own.get(key) ?? `default ${key}`).filter(Boolean).join(", ");
-      return `${"AB"[at]} (${text || sources[at].replace(/,.*/, ",…")})`;
+      return text || sources[at].replace(/,.*/, ",…");
     });
   };
   // Without an added delay, the bench does not know how far apart the servers are.
-  const names = nameBoth((flag, parameters) =>
+  const labels = nameBoth((flag, parameters) =>
     readListValue(flag, parameters) === "0" ? "" : describeListValue(flag, parameters)
   );
   const jsonNames = nameBoth((flag, parameters) =>
     nameForJson(flag, readListValue(flag, parameters).replace(/^[1-9]\d*$/, "$&ms"))
   );
-  return names.map((name, at) => ({ name, jsonName: jsonNames[at] }));
+  return labels.map((label, at) => {
+    const [name, jsonName] = [label, jsonNames[at]].map((text) => `${"AB"[at]} (${text})`);
+    return { name, jsonName, label: labels[0] === labels[1] ? name : label };
+  });
 }

@@ -16,6 +16,7 @@ async function bench(words: string): Promise<JsonReport["results"][number]> {
 test.concurrent.each([
   ["--servers 3+2", [0, 0, 0, 1, 1]],
   ["--servers 2+3", [1, 1, 2, 2, 2]],
+  ["--servers 2+2+1", [1, 1, 2, 2, 2]],
 ])("with %s, a write at each server takes %j round trips", async (words, roundTrips) => {
   const { servers, remarks } = await bench(words);
   expect(servers.map(({ writes }) => Math.floor(writes.p50Ms! / roundTripMs))).toEqual(roundTrips);

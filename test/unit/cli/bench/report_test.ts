@@ -418,7 +418,7 @@ describe("the latency chart of a comparison leaves a gap for an interval without
   test("also for an operation that begins late, or is missing in a round", () => {
     const rounds = [measure(["get"], [], ["get", "set"]), measure(["get"])].map((each) => roundOf(each));
     const { presentation } = runOf(readQuestion({ keys: [1, 2] }), [rounds, rounds]);
-    expect(listValues(presentation.charts)).toEqual([[2, null, 2, 2], [null, null, 2, null]]);
+    expect(listValues(presentation.charts as Chart[])).toEqual([[2, null, 2, 2], [null, null, 2, null]]);
     expect(rounds[0].result.operations.map(({ mediansMs }) => mediansMs)).toEqual([[2, 2], [2]]);
   });
 

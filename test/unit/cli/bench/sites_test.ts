@@ -174,9 +174,11 @@ describe("a report with sites", () => {
       expect(text).toContain(
         "a:4: site 2, version unknown, under 1 % of the load; writes p50 64.0 ms, p99 64.0 ms",
       );
+      expect(text).toContain(
+        "2+1 means 2 voters in site 1 and 1 in site 2. The bench puts the leader in site 1.",
+      );
       expect(text).toContain("The median latency of writes is 1.00 ms in site 1 and 64.0 ms in site 2.");
     }
-    expect(formatHtml(presentation)).toContain("<title>all at site 2: 64 ms</title>");
     expect(formatCsv(report)).toMatch(/,servers,site_1_writes_p50_ms,site_2_writes_p50_ms\n.*,2\+1,1,64\n$/);
   });
 
@@ -195,6 +197,77 @@ describe("a report with sites", () => {
     },
   );
 
+  test.each([
+    ["--rate 100", "slowestSiteMs", "the median latency of writes in the slowest site"],
+    ["--seed 1", "slowestSiteMs", "the median latency of writes in the slowest site"],
+    ["--rate 100 --goal write:p99<170ms", "goalMs", "the 99th percentile of writes"],
+  ])("with %s compares layouts by %s, not by where most clients are", async (words, figure, basis) => {
+    const question = ask(
+      `--servers 3+1,2+2,4 --network-delay 63ms --mix set --duration 1s --rounds 3 --connections 4 ${words}`,
+    );
+    const rounds = [];
+    for (const [at, latenciesMs] of [[1, 1, 1, 32], [16, 16, 16, 16], [1, 1, 1, 32]].entries()) {
+      const servers = latenciesMs.map((writeMs) => ({ serviceMs: 0, writeMs }));
+      const outcome = await measureVirtualRound(
+        "set",
+        { ...question.variants[at].load, warmUpMs: 0 },
+        servers,
+      );
+      rounds.push(Array(3).fill({ outcome, result: buildResult(outcome, facts) }));
+    }
+    const { json, presentation } = runOf(question, rounds, facts);
+    expect(json.variants).toMatchObject([32, 16, 32].map((value) => ({ figure, value })));
+    expect(formatText(presentation)).toMatch(
+      new RegExp(`^variant 1 is 2.0 times .* slower than variant 2, by ${basis}.$`, "m"),
+    );
+    expect(formatMarkdown(presentation)).toMatch(
+      /^\| \*\*(slowest site p50|goal's latency) ms\*\* \| \*\*32.0\*\* /m,
+    );
+  });
+
+  test.each([
+    ["--servers 3+2,2+3 --rate 9 --goal read:p99<5ms,set:max<1s", {
+      figure: "goalMs",
+      condition: { text: "set:max<1s" },
+    }],
+    ["--servers 3+2,2+3 --rate 9 --goal read:p99<5ms", {
+      figure: "goalMs",
+      condition: { text: "read:p99<5ms" },
+    }],
+    ["--servers 3+2 --vary preferredLeaders=1,5", { figure: "slowestSiteMs" }],
+    ["--servers 3+2,2+3 --goal p99<5ms", { figure: "highestRate" }],
+    ["--servers 3+2,2+3 --mix lock", { figure: "opsPerSecond" }],
+    ["--servers 3+2 --connections 5,50", { figure: "opsPerSecond" }],
+    ["--servers 3,5 --rate 9 --goal p99<5ms", { figure: "p50Ms" }],
+  ])("of %s compares by %j", (words, method) => {
+    expect(ask(`${words} --network-delay 2ms`)).toMatchObject(method);
+  });
+
+  test("says for each layout whether it survives the loss of a site", async () => {
+    const { answer } = (await measure("--servers 3+1,2+2,1+2+1,1+1+1+1,4")).presentation;
+    expect(answer.slice(4).map(({ text }) => text)).toEqual([
+      "3+1 does not survive the loss of site 1: the other voters are no quorum.",
+      "2+2 does not survive the loss of site 1 or site 2: the other voters are no quorum.",
+      "1+2+1 does not survive the loss of site 2: the other voters are no quorum.",
+      "1+1+1+1 survives the loss of any one site.",
+    ]);
+  });
+
+  test("has a bar with its value for the median and the p99 of each site, and the goal", async () => {
+    const { presentation } = await measure("--servers 2+2 --rate 20 --goal write:p99<170ms");
+    const [chart] = /<figure><figcaption>Latency of writes by site.*?<\/svg>/s.exec(
+      formatHtml(presentation),
+    )!;
+    expect(Array.from(chart.matchAll(/>([^<]+)<\/text>/g), ([, text]) => text))
+      .toEqual(["goal: write:p99&lt;170ms", "site 1", "1 ms", "1 ms", "site 2", "64 ms", "64 ms"]);
+    expect(Array.from(chart.matchAll(/ width="(\d+)"/g), ([, width]) => Number(width))).toEqual([
+      2,
+      2,
+      143,
+      143,
+    ]);
+  });
+
   test("names a site that got no connection", async () => {
     expect(formatText((await measure("--servers 2+2 --connections 2")).presentation))
       .toContain("Site 2 got no connection. --connections 4 gives each server one.");
@@ -208,6 +281,7 @@ describe("a report with sites", () => {
     expect(out).toContain(
       "With A (2+2 servers), the median latency of writes is 1.00 ms in site 1 and 64.0 ms",
     );
+    expect(out).toMatch(/^ +2\+2 servers +4 servers\nops\/s .*\nslowest site p50 ms +64.0 +64.0$/m);
     expect(out).toMatch(/^server A +a:3: site 2, .*writes p50 64.0 ms/m);
   });
 
