@@ -143,7 +143,7 @@ export abstract class Lockable {
    *
    * @returns What `work` returns.
    * @throws {LockLostError} The lock was lost, and `work` did not watch for that: it has not used `signal`,
-   *   `token`, `multi()` or `release()`, nor seen that `held` is false. `work` has ended, so
+   *   `multi()` or `release()`, nor seen that `held` is false. `work` has ended, so
    *   `mayHaveHappened` is true.
    */
   async run<T>(work: (lock: Lock) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
@@ -220,9 +220,7 @@ function noteWatching(lock: Lock): { readonly lock: Lock; readonly isWatched: bo
     isWatched: false,
     lock: {
       path: lock.path,
-      get token() {
-        return watch().token;
-      },
+      token: lock.token,
       get held() {
         const { held } = lock;
         if (!held) watch();
@@ -236,6 +234,8 @@ function noteWatching(lock: Lock): { readonly lock: Lock; readonly isWatched: bo
       [Symbol.asyncDispose]: () => watch()[Symbol.asyncDispose](),
     },
   };
+  // Printing an object reads its enumerable properties, and that is no watching.
+  Object.defineProperties(handle.lock, { held: { enumerable: false }, signal: { enumerable: false } });
   return handle;
 }
 

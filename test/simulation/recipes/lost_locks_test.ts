@@ -157,7 +157,6 @@ test.each([true, false])("run() resolves after close(), which work awaits: %p", 
 
 test.each<[string, (lock: Lock) => unknown]>([
   ["signal", ({ signal }) => signal],
-  ["token", ({ token }) => token],
   ["multi()", (lock) => lock.multi()],
   ["release()", (lock) => lock.release()],
   ["held, which is false", ({ held }) => held],
@@ -166,6 +165,18 @@ test.each<[string, (lock: Lock) => unknown]>([
   deleteZnode();
   stage.pass(200);
   expect(finish()).toBe("done");
+});
+
+test.each<[string, (lock: Lock) => unknown]>([
+  ["reads the token", ({ token }) => token],
+  ["prints the lock as JSON", (lock) => JSON.stringify(lock)],
+  ["prints the fields of the lock", (lock) => Object.entries(lock)],
+  ["inspects the lock", (lock) => Bun.inspect(lock)],
+])("work that %s does not watch for a loss", (_, use) => {
+  const { stage, deleteZnode, finish } = begin(makeMutex, use);
+  deleteZnode();
+  stage.pass(200);
+  expect(finish()).toBe("deleted");
 });
 
 test("work that has only seen that held is true does not watch for a loss", () => {

@@ -68,7 +68,7 @@ test("a free lock costs one round trip, and its release does not wait", async ()
   giveBack(session);
 });
 
-test("run() sends its check and its release together, and no check if work has the token", async () => {
+test("run() sends its check and its release together, and no check if work has begun a multi", async () => {
   const session = await connectFake();
   const { world, client, connection } = session;
   const checked = new Mutex(client, "/lock").run(() => "done");
@@ -77,7 +77,7 @@ test("run() sends its check and its release together, and no check if work has t
   await confirm(session);
   giveBack(session);
   expect(await checked).toBe("done");
-  const fenced = new Mutex(client, "/lock").run(({ token }) => token);
+  const fenced = new Mutex(client, "/lock").run((lock) => lock.multi());
   await world.settle();
   grant(session);
   await fenced;
