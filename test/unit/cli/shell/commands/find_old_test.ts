@@ -25,12 +25,25 @@ test("a znode is not old if it, or anything below it, was created or set since",
   );
   expect(await find("/j")).toEqual({
     code: 0,
-    paths: ["/j/done", "/j/done/log", "/j/emptied", "/j/grown/a"],
+    paths: ["/j/done", "/j/done/log", "/j/grown/a"],
     err: "",
   });
   expect((await find("/j -n b")).paths).toEqual([]);
   expect((await find("/j -d x")).paths).toEqual(["/j/done/log", "/j/grown/a"]);
   expect((await find("/j/done")).paths).toEqual(["/j/done", "/j/done/log"]);
+});
+
+test("an empty queue is old only if a write proves that its last child went before the time", async () => {
+  const use = (name: string) => [`create -p /q/${name}/item`, `delete /q/${name}/item`];
+  const find = await setUp(
+    [...use("left"), "create -p /q/team/busy", ...use("last")],
+    ["create /q/new", ...use("team/busy")],
+  );
+  const note = "Not listed: 1 znode whose age cannot be told. " +
+    "ZooKeeper does not store when a child was deleted\n";
+  expect(await find("/q")).toEqual({ code: 0, paths: ["/q/left"], err: note });
+  expect(await find("/q -n left")).toEqual({ code: 0, paths: ["/q/left"], err: "" });
+  expect(await find("/q/team")).toMatchObject({ paths: [], err: expect.stringContaining("2 znodes") });
 });
 
 test("an ephemeral znode and its ancestors are not old, and -e lists the old ones", async () => {
