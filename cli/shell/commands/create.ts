@@ -165,8 +165,7 @@ function refuseExposedZnode(path: string, named: readonly Acl[], found: NodeAcl 
   if (!isExposed) return;
   throw failure(
     `${showText(path)} has the ACL ${showAcl(found.acl, false)}, which is more open than ` +
-      `the one in this line. Protect it with: setAcl ${quoteWord(path)} ACL. ` +
-      "Add -R for the znodes below it",
+      `the one in this line. Protect it and the znodes below it with: setAcl -R ${quoteWord(path)} ACL`,
     { code: "NODEEXISTS", path, sentence: `Node already exists: ${path}` },
   );
 }
