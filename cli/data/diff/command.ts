@@ -36,7 +36,7 @@ const flagRows = {
   ...credentialFlagRows,
   stats: { about: "also compare versions, zxids, times and owners, as the digest does; not for exports" },
   "show-data": planFlagRows["show-data"],
-  json: { about: "print one JSON object for each difference, with all data" },
+  json: { about: "print one JSON object for each difference, with all data in base64" },
 } satisfies FlagRows;
 
 export type DiffFlags = FlagValues<typeof flagRows>;

@@ -75,6 +75,7 @@ function differenceToJson(difference: FoundDifference, withStats: boolean) {
 function stateToJson(state: ZnodeState | null) {
   return state === null ? null : {
     data: state.data === null ? null : state.data.toBase64(),
+    encoding: state.data === null ? null : "base64",
     acl: state.acl,
     ephemeral: state.isEphemeral,
     stat: state.stat,

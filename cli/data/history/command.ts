@@ -20,7 +20,7 @@ const flagRows = {
   "data-dir": dataDirFlag,
   below: { about: "also show changes to the znode's descendants" },
   since: { value: text("time"), about: "show only changes since this time" },
-  json: { about: "print one JSON object for each change" },
+  json: { about: "print one JSON object for each change, with the data in base64" },
 } satisfies FlagRows;
 
 export type HistoryFlags = FlagValues<typeof flagRows>;

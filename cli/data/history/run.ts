@@ -96,7 +96,7 @@ function changeToJson(change: ZnodeChange) {
     kind,
     path,
     ...("version" in txn ? { version: txn.version } : {}),
-    ...("data" in txn && txn.data !== null ? { data: txn.data.toBase64() } : {}),
+    ...("data" in txn && txn.data !== null ? { data: txn.data.toBase64(), encoding: "base64" } : {}),
     ...("acl" in txn ? { acl: txn.acl } : {}),
     ...("ephemeral" in txn && txn.ephemeral ? { ephemeral: true } : {}),
     ...("paths" in txn ? { sessionEnded: true } : {}),
