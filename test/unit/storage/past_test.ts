@@ -25,8 +25,8 @@ import {
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
 /** Puts a snapshot that was begun at one zxid and complete at another. */
-function putSnapshot(disk: MemoryDisk, begun: number, complete = begun): void {
-  const tree = makeTree();
+function putSnapshot(disk: MemoryDisk, begun: number, complete = begun, tellsEnd = true): void {
+  const tree = makeTree({ digestEnabled: tellsEnd });
   for (const zxid of range(1, complete)) {
     const entry = entryFor(zxid);
     tree.apply(entry, 0, entry.length, null, null);
@@ -37,7 +37,7 @@ function putSnapshot(disk: MemoryDisk, begun: number, complete = begun): void {
     tree,
     compression: "none",
     packer: null,
-    withLastZxid: true,
+    withLastZxid: tellsEnd,
   } as const;
   writeSnapshotNow(options);
   if (begun === complete) return;
@@ -75,6 +75,17 @@ test("a snapshot with parts of later txns is not taken for a moment before them"
     oldest: { zxid: 2, timeMs: 3000 },
     newest: { zxid: 12, timeMs: 12_000 },
   });
+});
+
+test("a snapshot that does not tell its end is exact from the next snapshot on, or at the end of the logs", () => {
+  const disk = diskWith({ "log.3": range(3, 8), "log.9": range(9, 12) });
+  putSnapshot(disk, 2, 4, false);
+  putSnapshot(disk, 5, 7, false);
+  putSnapshot(disk, 9, 11, false);
+  expect([3, 5, 6, 9, 10, 12].map((zxid) => newestAt(disk, zxid))).toEqual([null, 5, 6, 9, 10, 12]);
+  expect(findRecoverableRange({ disk, dirs }, makeTree())?.oldest.zxid).toBe(5);
+  for (const name of ["snapshot.2", "snapshot.5"]) disk.remove(`${dirs.snapshots}/${name}`);
+  expect([10, 12, Infinity].map((zxid) => newestAt(disk, zxid))).toEqual([null, 12, 12]);
 });
 
 test("a snapshot that the disk cannot read is left out", () => {

@@ -3,11 +3,12 @@
  *
  * The snapshot must be old enough. A server writes snapshots while the tree changes, so they contain parts of
  * later txns. Replay gives an exact tree only if it reaches the txn that was the newest when the snapshot was
- * finished.
+ * finished. Apache's snapshots before 3.6, and those without a digest, do not name that txn.
  *
  * This reaches back as far as snapshots and logs were not purged. It changes nothing on the disk, so the
  * server may be running.
  */
+import { statSync } from "node:fs";
 import type { Disk } from "../../../../src/base/disk.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { txnTimeOf } from "../../../../src/protocol/txn.ts";
@@ -31,6 +32,9 @@ import {
   loadSnapshot,
 } from "../../../../src/storage/snapshots/snapshot_reader.ts";
 import { findPlaceInLogs } from "./time_search.ts";
+
+/** How far a leader's clock, which dates the txns, may be ahead of the clock that dates the files, in ms. */
+const clockSkewMaxMs = 60_000;
 
 /** The location of a server's snapshots and txn logs. */
 export interface PastFiles {
@@ -62,10 +66,8 @@ export interface Reach {
 export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
   const recorded = zxid === Infinity ? findRecordedZxid({ disk, dirs }) : 0;
   const snapshots = listCompleteSnapshots(disk, dirs.snapshots).filter((snapshot) => snapshot.zxid <= zxid);
-  let newer: Zxid | null = null;
   for (const snapshot of snapshots.toReversed()) {
-    const exactFrom = tryLoadSnapshot(disk, snapshot, tree, newer);
-    newer = snapshot.zxid;
+    const exactFrom = tryLoadSnapshot({ disk, dirs }, snapshot, tree);
     if (exactFrom === null || exactFrom > zxid) continue;
     const isReached = replayUntil({ disk, dirs }, tree, zxid);
     requireTxnsUpTo(recorded, tree.lastProcessedZxid, dirs);
@@ -83,7 +85,7 @@ export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid):
  */
 export function findRecoverableRange({ disk, dirs }: PastFiles, tree: DataTree): Reach | null {
   for (const snapshot of listCompleteSnapshots(disk, dirs.snapshots)) {
-    const exactFrom = tryLoadSnapshot(disk, snapshot, tree, null);
+    const exactFrom = tryLoadSnapshot({ disk, dirs }, snapshot, tree);
     if (exactFrom === null) continue;
     const oldest = { zxid: exactFrom, timeMs: findTxnTimeMs({ disk, dirs }, exactFrom) };
     return { oldest, newest: findNewestMoment({ disk, dirs }) ?? oldest };
@@ -127,19 +129,30 @@ function requireTxnsUpTo(recorded: Zxid, last: Zxid, dirs: DataDirs): void {
   }
 }
 
-/**
- * @param newer Zxid of the next snapshot. It was begun when this one was complete, so this one has no later
- *   txns.
- * @returns Zxid up to which the log must be replayed at least, for an exact tree; null for a damaged file.
- */
-function tryLoadSnapshot(disk: Disk, snapshot: DatedFile, tree: DataTree, newer: Zxid | null): Zxid | null {
+/** @returns Zxid up to which the log must be replayed for an exact tree; null for a damaged file. */
+function tryLoadSnapshot(files: PastFiles, snapshot: DatedFile, tree: DataTree): Zxid | null {
   try {
-    const { digest, lastZxid } = loadSnapshot(disk, snapshot, tree);
-    return Math.max(snapshot.zxid, lastZxid ?? digest?.zxid ?? newer ?? 0);
+    const { digest, lastZxid } = loadSnapshot(files.disk, snapshot, tree);
+    return Math.max(snapshot.zxid, lastZxid ?? digest?.zxid ?? findLatestEnd(files, snapshot));
   } catch (error) {
     if (isUnusable(error)) return null;
     throw error;
   }
+}
+
+/**
+ * For a snapshot that does not name its last txn. It was complete when the next snapshot began, and when its
+ * file was last written. It has no txn that the logs lack.
+ *
+ * @returns The newest txn that the snapshot may contain.
+ */
+function findLatestEnd({ disk, dirs }: PastFiles, snapshot: DatedFile): Zxid {
+  // A server writes its first snapshot before it serves.
+  if (snapshot.zxid === 0) return 0;
+  const next = listByZxid(disk, dirs.snapshots, "snapshot").find(({ zxid }) => zxid > snapshot.zxid);
+  const writtenMs = statSync(snapshot.path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
+  const { zxid } = findPlaceInLogs(disk, listByZxid(disk, dirs.logs, "log"), writtenMs + clockSkewMaxMs);
+  return Math.min(next?.zxid ?? Infinity, zxid ?? 0);
 }
 
 /** @returns False if the log ends before `zxid`. @throws {CorruptLogError | DiskError} */
