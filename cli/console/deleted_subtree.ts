@@ -8,8 +8,14 @@ import { findStorage } from "../lib/server_data/server_storage.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { LineOutput } from "../lib/kit/output.ts";
 import { groupDigits } from "../lib/kit/text/quantities.ts";
-import { type DeletedZnode, loadDeletedZnodes, loadLastDeletion } from "../lib/subtrees/before_deletion.ts";
+import {
+  type DeletedZnode,
+  loadDeletedZnodes,
+  type LoadedZnodes,
+  loadLastDeletion,
+} from "../lib/subtrees/before_deletion.ts";
 import { listAncestorPaths } from "../lib/subtrees/nested_paths.ts";
+import type { Removal } from "../lib/subtrees/removals.ts";
 import { printedAcl, readJsonLines } from "./zoon_process.ts";
 import type { ServerFiles } from "./znode_history.ts";
 
@@ -24,7 +30,9 @@ const question = z.union([
   z.object({ roots: z.tuple([z.string()]) }),
 ]);
 
-const line = z.object({
+const supersededLine = z.object({ path: z.string(), zxid: z.number() });
+
+const znodeLine = z.object({
   relativePath: z.string(),
   czxid: z.number(),
   data: z.base64().nullable(),
@@ -34,54 +42,59 @@ const line = z.object({
   sequence: z.number().optional(),
 });
 
+const line = z.union([znodeLine, supersededLine]);
+
 /** The other process: reads the question from stdin, and prints the znodes. @throws {CliError} */
 export async function printDeletedZnodes({ logs, snapshots }: ServerFiles): Promise<void> {
   const asked = question.parse(await Bun.stdin.json());
   const dirs = { logs: findStorage(logs).dirs.logs, snapshots: findStorage(snapshots).dirs.snapshots };
   const files = { disk: nodeDisk, dirs };
   const { roots } = asked;
-  const znodes = "session" in asked
+  const loaded = "session" in asked
     ? loadDeletedZnodes(files, {
       roots,
       runs: [{ ...asked, session: BigInt.asIntN(64, BigInt(asked.session)) }],
       endZxid: asked.lastZxid,
-    }).znodes
-    : loadLastDeletion(files, roots[0])?.znodes;
-  if (znodes === undefined) throw failure(`The logs have no deletion of ${roots[0]}`);
+    })
+    : loadLastDeletion(files, roots[0]);
+  if (loaded === null) throw failure(`The logs have no deletion of ${roots[0]}`);
   const output = new LineOutput();
-  for (const { data, ...znode } of znodes) {
+  for (const { data, ...znode } of loaded.znodes) {
     output.print(`${JSON.stringify({ ...znode, data: data && data.toBase64() })}\n`);
   }
+  for (const removal of loaded.superseded) output.print(`${JSON.stringify(removal)}\n`);
   output.end();
 }
 
 /**
  * Starts the other process and reads what it prints.
  *
- * @returns The deleted znodes and their ancestors.
  * @throws {CliError} They cannot be found, or are too many; says why.
  */
 export async function readDeletedZnodes(
   asked: z.infer<typeof question>,
   { logs, snapshots }: ServerFiles,
   signal: AbortSignal,
-): Promise<DeletedZnode[]> {
+): Promise<Pick<LoadedZnodes, "znodes" | "superseded">> {
   const args = ["console", "--print-deleted", "--log-dir", logs, "--snapshot-dir", snapshots];
   const countMax = restoredZnodesMax + new Set(asked.roots.flatMap(listAncestorPaths)).size;
   const options = { timeout: timeMaxMs, signal, stdin: Buffer.from(JSON.stringify(asked)) };
   const znodes: DeletedZnode[] = [];
+  const superseded: Removal[] = [];
   const { exitCode, messages } = await readJsonLines(args, options, (value) => {
+    const parsed = line.parse(value);
+    if ("zxid" in parsed) return void superseded.push(parsed);
     if (znodes.length === countMax) {
       throw failure(
         `The console restores at most ${groupDigits(restoredZnodesMax)} znodes. Use zoon undelete.`,
       );
     }
-    const { data, ...znode } = line.parse(value);
+    const { data, ...znode } = parsed;
     znodes.push({ ...znode, data: data === null ? null : Buffer.from(data, "base64") });
   });
   if (exitCode === null) {
     throw failure(`Reading the files took longer than ${timeMaxMs / 1000} s. Use zoon undelete.`);
   }
   if (exitCode !== 0) throw failure(messages);
-  return znodes;
+  return { znodes, superseded };
 }

@@ -5,8 +5,9 @@
 import { ZkError, type ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
 import { CliError, failure } from "../lib/kit/errors.ts";
-import { type DeletedZnode, indexDeletedZnodes } from "../lib/subtrees/before_deletion.ts";
-import type { Plan } from "../lib/subtrees/plans/plan.ts";
+import { indexDeletedZnodes } from "../lib/subtrees/before_deletion.ts";
+import { findNotRestored } from "../lib/subtrees/plans/not_restored.ts";
+import { isWrite, type Plan } from "../lib/subtrees/plans/plan.ts";
 import { formatShortList } from "../lib/subtrees/plans/plan_text.ts";
 import {
   applyRestore,
@@ -16,6 +17,7 @@ import {
   type OldZnodes,
   planRestore,
 } from "../lib/subtrees/plans/restore_subtree.ts";
+import type { Removal } from "../lib/subtrees/removals.ts";
 import { readDeletedZnodes } from "./deleted_subtree.ts";
 import { type DryRun, hashAll, WriteError } from "./dry_run.ts";
 import type { Deletion } from "./messages.ts";
@@ -24,6 +26,12 @@ import type { LogSource } from "./znode_history.ts";
 
 const shownMax = 12;
 
+interface Source {
+  readonly old: OldZnodes;
+  readonly superseded: readonly Removal[];
+  readonly mayRead: PastRights;
+}
+
 /** Restores what the last deletion of a znode removed. @throws {ZkError} @throws {CliError} */
 export async function runUndeleteDry(
   client: ZooKeeper,
@@ -31,15 +39,28 @@ export async function runUndeleteDry(
   path: string,
   signal: AbortSignal,
 ): Promise<DryRun> {
-  const znodes = await readDeletedZnodes({ roots: [withChroot(chroot, path)] }, files, signal);
-  const plan = await planUndelete(client, indexDeletedZnodes(znodes), mayRead, path, signal);
-  const created = plan.changes.filter((each) => each.action === "create");
+  const { znodes, superseded } = await readDeletedZnodes(
+    { roots: [withChroot(chroot, path)] },
+    files,
+    signal,
+  );
+  const source = { old: indexDeletedZnodes(znodes), superseded, mayRead };
+  const { plan, warnings, losses } = await planUndelete(client, source, path, signal);
+  const writes = plan.changes.filter(isWrite).filter((change) => "znode" in change);
+  const paths = [...new Set(writes.map(({ path }) => path))];
   return {
-    znodes: created.length,
-    paths: created.slice(0, shownMax).map(({ path }) => path),
-    warnings: [...plan.warnings, ...await describeRecreated(client, [plan], znodes)],
-    seen: hashAll(created.flatMap(({ path, znode }) => [path, znode.data ?? "", JSON.stringify(znode.acl)])),
-    apply: (options) => applyRestore(client, plan, options),
+    znodes: paths.length,
+    paths: paths.slice(0, shownMax),
+    warnings: [...warnings, ...losses],
+    seen: hashAll(
+      writes.flatMap((
+        { action, path, znode },
+      ) => [action, path, znode.data ?? "", JSON.stringify(znode.acl)]),
+    ),
+    async apply(options) {
+      await applyRestore(client, plan, options);
+      for (const loss of losses) options.onLoss?.(loss);
+    },
   };
 }
 
@@ -56,31 +77,34 @@ export async function runUndoDry(
 ): Promise<DryRun> {
   const { restorable, session, firstZxid, lastZxid = client.lastZxid } = deletion;
   const roots = restorable.map((path) => withChroot(chroot, path));
-  const znodes = await readDeletedZnodes({ roots, session, firstZxid, lastZxid }, files, signal);
-  const old = indexDeletedZnodes(znodes);
+  const { znodes, superseded } = await readDeletedZnodes(
+    { roots, session, firstZxid, lastZxid },
+    files,
+    signal,
+  );
+  const source = { old: indexDeletedZnodes(znodes), superseded, mayRead };
   const found = new Set(znodes.map(({ relativePath }) => relativePath));
   return {
     znodes: znodes.length,
     async apply(options) {
-      const plans: Plan[] = [];
+      const warnings = new Set<string>();
       const failures = new Map<string, ZkError | CliError>();
       for (const [at, path] of restorable.entries()) {
         try {
           if (!found.has(roots[at])) {
             throw failure(`The logs show nothing that this delete removed from ${path}`);
           }
-          const plan = await planUndelete(client, old, mayRead, path, signal);
-          await applyRestore(client, plan, { ...options, remedy: 'Press "Put back" again to continue' });
-          plans.push(plan);
+          const planned = await planUndelete(client, source, path, signal);
+          await applyRestore(client, planned.plan, {
+            ...options,
+            remedy: 'Press "Put back" again to continue',
+          });
+          for (const each of [...planned.warnings, ...planned.losses]) warnings.add(each);
         } catch (error) {
           if (!(error instanceof ZkError || error instanceof CliError)) throw error;
           failures.set(path, error);
         }
       }
-      const warnings = [
-        ...new Set(plans.flatMap((plan) => plan.warnings)),
-        ...await describeRecreated(client, plans, znodes),
-      ];
       if (failures.size === 0) return warnings.forEach((warning) => options.onLoss?.(warning));
       const failed = [...failures.keys()];
       const state = [...warnings, `Not put back: ${formatShortList(failed)}`].join("\n");
@@ -89,14 +113,13 @@ export async function runUndoDry(
   };
 }
 
-/** Plans the restore of a subtree and its missing parents. Znodes that already exist are left unchanged. */
+/** Plans the restore of a subtree and its missing parents. */
 async function planUndelete(
   client: ZooKeeper,
-  old: OldZnodes,
-  mayRead: PastRights,
+  { old, superseded, mayRead }: Source,
   path: string,
   signal: AbortSignal,
-): Promise<Plan> {
+): Promise<{ plan: Plan; warnings: string[]; losses: string[] }> {
   const parents = await findMissingParents(client, path);
   const znodes = [...listWithParents(old, client.chroot, parents, path)];
   if (!znodes.every(({ acl }) => mayRead(acl))) {
@@ -104,23 +127,13 @@ async function planUndelete(
       "You lack permission to read some of the deleted znodes. Ask somebody who has it, or run zoon undelete on a server's machine.",
     );
   }
-  const plan = await planRestore(client, znodes, parents[0] ?? path, { existing: "keep", signal });
+  const plan = await planRestore(client, znodes, parents[0] ?? path, { existing: "fill", signal });
   await checkRestore(client, plan);
-  return plan;
-}
-
-/** Names the deleted znodes whose path is taken. A znode that was never deleted is not among them. */
-async function describeRecreated(
-  client: ZooKeeper,
-  plans: readonly Plan[],
-  znodes: readonly DeletedZnode[],
-): Promise<string[]> {
-  const czxids = new Map(znodes.map(({ relativePath, czxid }) => [relativePath, czxid]));
-  const kept = plans.flatMap(({ changes }) => changes.filter(({ action }) => action !== "create"));
-  const paths = [...new Set(kept.map(({ path }) => path))];
-  const stats = await Promise.all(paths.map((path) => client.exists(path).catch(() => null)));
-  const taken = paths.filter((path, at) => stats[at]?.czxid !== czxids.get(withChroot(client.chroot, path)));
-  return taken.length === 0
-    ? []
-    : [`These znodes exist again, and are not restored: ${formatShortList(taken)}`];
+  const root = withChroot(client.chroot, path);
+  const within = superseded.filter((each) => `${each.path}/`.startsWith(`${root}/`));
+  const { warnings, problems } = await findNotRestored(client, plan, within, { path, words: [] });
+  const losses = problems.map(({ sentence, command }) =>
+    `${sentence}. On a server's machine, "${command}" restores a copy that has them`
+  );
+  return { plan, warnings: [...plan.warnings, ...warnings], losses };
 }

@@ -6,8 +6,11 @@ import { argument, type FlagRows, type FlagValues, text } from "../../lib/kit/co
 const more = `
 It finds the last deletion of the znode in the txn logs, also a deleteall that stopped halfway. Each
 znode comes back with the data and ACL that it had when it was removed. Ephemeral znodes are left
-out, as they belonged to a session. Znodes that exist stay as they are, so the same command can
-continue after a failure.
+out, as they belonged to a session. The same command can continue after a failure.
+
+A znode that exists gets its old data and ACL only if it is open and has never had data, like the
+parents that libraries make. Other data is never overwritten: the command restores the rest, names
+what is not back, and fails.
 
 Sequence counters are restored, so "create -s" continues with the next number. If a counter is too
 high for that, a warning names the znode.
@@ -19,7 +22,7 @@ ${serversHelp}
 It reads the data directory of one of those servers. If it finds none on this machine, use
 --data-dir.
 
-Exit code: 0 done, 1 failed or never deleted, 2 wrong usage.
+Exit code: 0 all is back, 1 not all is back or it was never deleted, 2 wrong usage.
 
 Examples:
   $ zoon undelete /app --data-dir /var/lib/zookeeper --dry-run

@@ -7,6 +7,7 @@ import { MissingTxnsError } from "../../../src/storage/errors.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { failure } from "../kit/errors.ts";
 import { listAncestorPaths } from "./nested_paths.ts";
+import { BlankZnodes } from "../server_data/look_back/blank_znodes.ts";
 import type { DeleteRun } from "../server_data/look_back/deletion.ts";
 import { hasBytes, listTxnChanges } from "../server_data/look_back/history.ts";
 import type { PastFiles } from "../server_data/look_back/past.ts";
@@ -20,16 +21,25 @@ export interface UndoneDeletes {
   readonly endZxid: Zxid;
 }
 
+/** A path as the server has it, and the txn that removed its znode. */
+export interface Removal {
+  readonly path: string;
+  readonly zxid: Zxid;
+}
+
 export interface Removals {
   /** For each path, the txn that removed the znode. An ancestor that was never deleted is left out. */
   readonly removals: Map<string, Zxid>;
   /** The paths in the subtrees that stay deleted, since other clients deleted them meanwhile. */
   readonly byOthers: Set<string>;
+  /** The removals that do not come back, since the path was created again and deleted again. */
+  readonly superseded: Removal[];
 }
 
 /**
  * Finds the znodes that come back if deletes are undone: those that the deletes removed, and their ancestors.
- * If a path was created again and deleted again, the last delete decides.
+ * If a path was created again and deleted again, the last delete decides. But the delete of a blank znode
+ * stands for the delete before it.
  *
  * @throws {CliError} If the logs end before the deletes do. @throws {CorruptLogError | DiskError}
  */
@@ -41,16 +51,28 @@ export function findRemovals(files: PastFiles, deletes: UndoneDeletes): Removals
   const ancestors = new Map<string, Zxid | null>();
   const ephemerals = new Set<string>();
   const byOthers = new Set<string>();
-  for (const { header: { clientId, zxid }, kind, path, txn } of readChangesSince(files, deletes)) {
+  const superseded: Removal[] = [];
+  const blanks = new BlankZnodes();
+  /** For each deleted path, the last delete of a znode that was no stand-in. */
+  const states = new Map<string, Zxid>();
+  for (const change of readChangesSince(files, deletes)) {
+    const { header: { clientId, zxid }, kind, path, txn } = change;
+    const isStandIn = blanks.follow(change) && states.has(path);
     if ("ephemeral" in txn && txn.ephemeral) ephemerals.add(path);
     if (kind !== "delete" || ephemerals.delete(path)) continue;
-    if (ancestors.get(path) === null) ancestors.set(path, zxid);
+    if (!isStandIn) states.set(path, zxid);
+    if (ancestors.get(path) === null) ancestors.set(path, states.get(path)!);
     const above = listAncestorPaths(path);
     if (!rootSet.has(path) && !above.some((each) => rootSet.has(each))) continue;
-    if (runs.some((run) => run.session === clientId && run.firstZxid <= zxid && zxid <= run.lastZxid)) {
-      removals.set(path, zxid);
+    const isUndone = runs.some((run) =>
+      run.session === clientId && run.firstZxid <= zxid && zxid <= run.lastZxid
+    );
+    if (!isUndone && (isStandIn || zxid > endZxid || clientId === noSession)) continue;
+    if (removals.has(path) && !isStandIn) superseded.push({ path, zxid: removals.get(path)! });
+    if (isUndone) {
+      removals.set(path, states.get(path)!);
       for (const each of above) ancestors.set(each, null);
-    } else if (zxid <= endZxid && clientId !== noSession) {
+    } else {
       removals.delete(path);
       byOthers.add(path);
     }
@@ -61,7 +83,7 @@ export function findRemovals(files: PastFiles, deletes: UndoneDeletes): Removals
       if (zxid !== null && !removals.has(each)) removals.set(each, zxid);
     }
   }
-  return { removals, byOthers: byOthers.difference(removals) };
+  return { removals, byOthers: byOthers.difference(removals), superseded };
 }
 
 /** Reads from the first delete to the end of the logs, or to a gap after the deletes. */

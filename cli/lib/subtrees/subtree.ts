@@ -24,6 +24,8 @@ export interface ZnodeContent {
   readonly sequence?: number;
   /** True if `sequence` is derived from the names of the children. */
   readonly isSequenceGuessed?: true;
+  /** Only for an undelete: a znode with this czxid was never deleted, so its changes since are no loss. */
+  readonly czxid?: number;
 }
 
 /** @returns The path of a znode of a subtree whose root is `root`. */

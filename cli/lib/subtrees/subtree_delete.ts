@@ -1,14 +1,8 @@
 /** Deletes whole subtrees, although others may change them meanwhile. */
-import {
-  MultiError,
-  NoAuthError,
-  NoNodeError,
-  NotEmptyError,
-  type Transaction,
-  type ZooKeeper,
-} from "../../../mod.ts";
+import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
 import { ifMissing } from "../../../src/client/errors.ts";
+import { addDeletionMark } from "../kit/deletion_mark.ts";
 import { failure, interrupted } from "../kit/errors.ts";
 import { formatZkError } from "../kit/error_text.ts";
 import { isReservedPath } from "../kit/reserved_paths.ts";
@@ -122,14 +116,6 @@ async function* listChildrenFirst(
   yield portion.concat(open.reverse());
 }
 
-/**
- * Names the root in the txn log. If the deletion stops halfway, this is how `findLastDeletion` tells its
- * deletes from those of other clients. They may check a parent, too, but not twice.
- */
-function announceDeletion(multi: Transaction, root: string): void {
-  multi.check(root, -1).check(root, -1);
-}
-
 async function deleteInBatches(
   client: ZooKeeper,
   root: string,
@@ -140,7 +126,7 @@ async function deleteInBatches(
   // The server executes them in this order, so children are deleted before their parents.
   await forEachPipelined(groups, multisMax, signal, async (some) => {
     const multi = client.multi();
-    if (some.at(-1) !== root) announceDeletion(multi, root);
+    if (some.at(-1) !== root) addDeletionMark(multi, root);
     for (const path of some) multi.delete(path);
     await multi.commit();
     done(some.length);
@@ -156,7 +142,7 @@ async function deleteOneByOne(
 ): Promise<void> {
   if (paths.length > 1) {
     const multi = client.multi();
-    announceDeletion(multi, root);
+    addDeletionMark(multi, root);
     await multi.commit();
   }
   await forEachPipelined(paths, walkRequestsMax, signal, async (path) => {

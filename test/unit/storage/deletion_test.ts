@@ -84,7 +84,20 @@ test("a deletion ends with its root, also if another session creates the subtree
   expect(deletionOf("/a", twice)).toEqual([5, 6]);
 });
 
-test("a deletion that stopped halfway is found only if it was announced, and then lasts through a pause", () => {
+test("a later deletion of blank znodes counts only if a client removed one with a new path", () => {
+  const first = [remove("/a/x"), remove("/a"), create("/a", { data: null })] as const;
+  const deleteAgain = (path: string, session: bigint) =>
+    deletionOf("/a", [
+      ...first,
+      create(path, { data: null }),
+      [remove(path), { session }],
+      [remove("/a"), { session }],
+    ]);
+  expect([deleteAgain("/a/x", 2n), deleteAgain("/a/y", 0n), deleteAgain("/a/y", 2n)])
+    .toEqual([[1, 2], [1, 2], [5, 6]]);
+});
+
+test("a deletion that stopped halfway is found only if it was marked, and then lasts through a pause", () => {
   const later = [[remove("/a/y"), { waitMs: 20_000 }], [remove("/a/z"), { session: 2n }]] as const;
   expect(deletionOf("/a", [create("/a"), multi(check, check, remove("/a/x")), ...later])).toEqual([2, 3]);
   expect(deletionOf("/a", [create("/a"), multi(check, remove("/a/x")), ...later])).toBeNull();

@@ -10,18 +10,19 @@ export function UndeleteForm({ change: { path }, ...events }: FormProps<"undelet
       title="Restore deleted znodes"
       ready={{
         request: { op: "undelete", path },
-        verb: ({ znodes }) => `Create ${formatCount(znodes, "znode")}`,
+        verb: ({ znodes }) => `Restore ${formatCount(znodes, "znode")}`,
         then: path,
       }}
-      review={({ paths = [], znodes }) => (
-        <>
-          <PathList paths={paths} total={znodes} />
-          <p>
-            They get the data and the ACLs that they had before they were deleted. Ephemeral znodes do not
-            come back.
-          </p>
-        </>
-      )}
+      review={({ paths = [], znodes }) =>
+        znodes === 0 ? <p>All of these znodes exist, so none is written.</p> : (
+          <>
+            <PathList paths={paths} total={znodes} />
+            <p>
+              They get the data and the ACLs that they had before they were deleted. Ephemeral znodes do not
+              come back.
+            </p>
+          </>
+        )}
       {...events}
     />
   );

@@ -2,10 +2,10 @@
  * Finds the txns that deleted a subtree. A znode can be deleted only after its children, so a recursive
  * delete is often many txns, and other clients write in between.
  */
-import { OpCode } from "../../../../src/protocol/op_code.ts";
 import { noSession, type SessionId } from "../../../../src/protocol/session_id.ts";
-import type { TxnBody } from "../../../../src/protocol/txn_types.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { hasDeletionMark } from "../../kit/deletion_mark.ts";
+import { BlankZnodes } from "./blank_znodes.ts";
 import { type HistorySearch, readChanges } from "./history.ts";
 
 /** The deletes of one session between two txns, both included. */
@@ -31,7 +31,7 @@ export interface Deletion {
   readonly isEnd: boolean;
   /**
    * Znodes of the subtree that clients have created again and then deleted, and that are still missing. Each
-   * has the first txn of its deletion, and the newest comes last. Ephemerals are left out.
+   * has the first txn of its deletion, and the newest comes last. Ephemerals and blank znodes are left out.
    */
   readonly deletedLater: Map<string, Zxid>;
 }
@@ -39,20 +39,26 @@ export interface Deletion {
 interface OpenRun extends DeleteRun {
   lastZxid: Zxid;
   lastMs: number;
-  isAnnounced: boolean;
+  isMarked: boolean;
+  /** The paths that the run has deleted. */
+  readonly paths: Set<string>;
+  /** True if the run has deleted more than stand-ins and ephemeral descendants. */
+  hasState: boolean;
 }
 
 /** Deletes that are more than this many ms apart count as separate deletions. */
 const pauseMaxMs = 10_000;
-/** The same after an announced delete. It leaves the time to fix a permission, and to delete the rest. */
-const announcedPauseMaxMs = 60 * 60_000;
+/** The same after a marked delete. It leaves the time to fix a permission, and to delete the rest. */
+const markedPauseMaxMs = 60 * 60_000;
 
 /**
  * Finds the last deletion of a znode. Deletes count as one deletion if one session did them without a longer
  * pause, and made no other change in the subtree meanwhile.
  *
  * A deletion that stops halfway looks like any client's deletes below the znode. So it is found only if it
- * was announced, as `deleteSubtree` does: with a multi of two checks of the znode, and then only deletes.
+ * has the mark of `deleteSubtree`.
+ *
+ * Deletes that remove only the blank stand-ins for the znodes of a deletion are no further deletion.
  *
  * @returns Null if the logs have no deletion of it. @throws {CorruptLogError | DiskError}
  */
@@ -63,28 +69,35 @@ export function findLastDeletion(
   /** The runs that belong to the current deletion. */
   let runs: OpenRun[] = [];
   let lastOtherZxid: Zxid | null = null;
-  let found = null as Deletion | null;
+  let found = null as { readonly runs: readonly OpenRun[] } & Omit<Deletion, "runs"> | null;
+  const blanks = new BlankZnodes();
   const ephemerals = new Set<string>();
-  const startRun = (session: SessionId, zxid: Zxid, timeMs: number): OpenRun => (
-    { session, firstZxid: zxid, lastZxid: zxid, lastMs: timeMs, isAnnounced: false }
-  );
+  const startRun = (session: SessionId, zxid: Zxid, timeMs: number): OpenRun => ({
+    session,
+    firstZxid: zxid,
+    lastZxid: zxid,
+    lastMs: timeMs,
+    isMarked: false,
+    paths: new Set(),
+    hasState: false,
+  });
   const findRun = (session: SessionId, timeMs: number) => {
     const run = begun.get(session);
-    return run && timeMs - run.lastMs <= (run.isAnnounced ? announcedPauseMaxMs : pauseMaxMs)
-      ? run
-      : undefined;
+    return run && timeMs - run.lastMs <= (run.isMarked ? markedPauseMaxMs : pauseMaxMs) ? run : undefined;
   };
   const changes = readChanges({
     ...search,
     below: true,
     onTxn({ clientId: session, zxid, timeMs }, txn) {
-      if (!isAnnouncement(txn, search.path)) return;
+      if (!hasDeletionMark(txn, search.path)) return;
       const run = findRun(session, timeMs) ?? startRun(session, zxid, timeMs);
-      run.isAnnounced = true;
+      run.isMarked = true;
       begun.set(session, run);
     },
   });
-  for (const { header, kind, path, txn } of changes) {
+  for (const change of changes) {
+    const { header, kind, path, txn } = change;
+    const wasBlank = blanks.follow(change);
     const { clientId: session, zxid, timeMs } = header;
     if (kind === "create") found?.deletedLater.delete(path);
     if ("ephemeral" in txn && txn.ephemeral) ephemerals.add(path);
@@ -102,13 +115,19 @@ export function findLastDeletion(
     const run = (isEnd ? undefined : findRun(session, timeMs)) ?? startRun(session, zxid, timeMs);
     [run.lastZxid, run.lastMs] = [zxid, timeMs];
     if (!isEnd && !isBesideWrite) begun.set(session, run);
-    if (isComplete || run.isAnnounced) {
-      if (found !== null && timeMs - found.timeMs > announcedPauseMaxMs) runs = [];
+    // The server itself deletes containers and TTL znodes, without a session.
+    const isStandIn = wasBlank &&
+      found?.runs.some(({ paths }) => session === noSession || paths.has(path)) === true;
+    run.hasState ||= wasEphemeral ? isComplete : !isStandIn;
+    run.paths.add(path);
+    if (isComplete || run.isMarked) {
+      if (runs.every(({ lastMs }) => timeMs - lastMs > markedPauseMaxMs)) runs = [];
       if (!runs.includes(run)) runs.push(run);
-      const firstZxid = Math.min(...runs.map((each) => each.firstZxid));
-      found = { runs, isComplete, firstZxid, zxid, timeMs, session, isEnd, deletedLater: new Map() };
-    } else if (found?.isComplete && !wasEphemeral && session !== noSession) {
-      // The server itself deletes containers and TTL znodes, without a session.
+      if (runs.some(({ hasState }) => hasState)) {
+        const firstZxid = Math.min(...runs.map((each) => each.firstZxid));
+        found = { runs, isComplete, firstZxid, zxid, timeMs, session, isEnd, deletedLater: new Map() };
+      }
+    } else if (found?.isComplete && !wasEphemeral && !wasBlank && session !== noSession) {
       found.deletedLater.set(path, run.firstZxid);
     }
     if (isComplete) {
@@ -117,11 +136,4 @@ export function findLastDeletion(
     }
   }
   return found;
-}
-
-function isAnnouncement(txn: TxnBody, path: string): boolean {
-  if (txn.type !== OpCode.multi || txn.txns.length < 2) return false;
-  return txn.txns.every((part, at) =>
-    at < 2 ? part.type === OpCode.check && part.path === path : part.type === OpCode.delete
-  );
 }

@@ -20,6 +20,7 @@ export interface TargetZnode {
   readonly data?: Uint8Array | null;
   /** The version; -1 if this session may not read the znode. */
   readonly version: number;
+  readonly czxid: number;
   readonly mzxid: number;
   readonly isEphemeral: boolean;
   readonly children: number;
@@ -32,10 +33,11 @@ export interface TargetZnode {
 }
 
 export function toTargetZnode(stat: Stat, data?: Uint8Array | null): TargetZnode {
-  const { version, mzxid, ephemeralOwner, numChildren: children } = stat;
+  const { version, czxid, mzxid, ephemeralOwner, numChildren: children } = stat;
   return {
     data,
     version,
+    czxid,
     mzxid,
     isEphemeral: ephemeralOwner !== 0n,
     children,
@@ -43,7 +45,14 @@ export function toTargetZnode(stat: Stat, data?: Uint8Array | null): TargetZnode
   };
 }
 
-export const newZnode: TargetZnode = { version: 0, mzxid: 0, isEphemeral: false, children: 0, sequence: 0 };
+export const newZnode: TargetZnode = {
+  version: 0,
+  czxid: 0,
+  mzxid: 0,
+  isEphemeral: false,
+  children: 0,
+  sequence: 0,
+};
 
 interface Operation {
   readonly op: "check" | "create" | "setData" | "delete";

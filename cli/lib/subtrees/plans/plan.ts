@@ -41,7 +41,9 @@ export type Change =
   /** No change. If `version` is set and the multi has room, the multi checks that version. */
   | { readonly action: "same"; readonly path: string; readonly version?: number }
   /** The znode is left alone. `reason` is set if the source asks for a change that the plan skips. */
-  | { readonly action: "keep"; readonly path: string; readonly reason?: "ephemeral" | "above" };
+  | { readonly action: "keep"; readonly path: string; readonly reason?: KeptReason };
+
+export type KeptReason = "ephemeral" | "above" | "differs" | "unreadable";
 
 export interface AclChange extends SourceZnode {
   /** `keepAcl` means that the ACL differs from the source's, but is left unchanged. */

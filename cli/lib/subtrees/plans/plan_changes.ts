@@ -10,6 +10,7 @@ import { hasHiddenHash, isOpenAcl } from "../../kit/text/acl_text.ts";
 import { showText } from "../../kit/text/show.ts";
 import { fetchAcl, findLockout, findViolatedIdSyntax, isAuthEntry, isSameAcl } from "../acls.ts";
 import { type Exposure, exposures, findExposedZnodes, findExposureRefusal } from "./exposed_data.ts";
+import { planFill } from "./fill_blank.ts";
 import { hasOwnEntries, LimitedParents, withoutOwnEntries } from "./limited_parents.ts";
 import { copyParentAcl, readParentAcl } from "../inherited_acl.ts";
 import type { Logins } from "../logins.ts";
@@ -43,11 +44,12 @@ export interface PlanOptions {
    *
    * - `refuse`: there is no plan.
    * - `keep`: nothing.
+   * - `fill`: if it is open and has never had data, it gets the data and the ACL of the source.
    * - `update`: it gets the data of the source, if that differs.
    * - `rewrite`: it gets the data of the source in any case.
    * - `replace`: as `update`, but ephemeral znodes stay, and a write to an unchanged znode is no conflict.
    */
-  readonly existing: "refuse" | "keep" | "update" | "rewrite" | "replace";
+  readonly existing: "refuse" | "keep" | "fill" | "update" | "rewrite" | "replace";
   /**
    * What happens to the ACL of a znode that exists:
    *
@@ -120,7 +122,8 @@ class Planner {
     this.#target = target;
     this.#options = options;
     this.#parents = new LimitedParents(client);
-    this.#sparesForeign = options.deleteOthers === true || ["keep", "replace"].includes(options.existing);
+    this.#sparesForeign = options.deleteOthers === true ||
+      ["keep", "fill", "replace"].includes(options.existing);
     this.#comparesAcls = options.acls === "replace" || options.acls === "compare";
   }
 
@@ -300,8 +303,14 @@ class Planner {
     const { existing, acls, deleteOthers, isShown, pending } = this.#options;
     const old = this.#childless.has(parentPath(path)) ? null : await this.#read(path, existing !== "keep");
     if (isParent && old !== null) this.#foundParents.set(path, old);
-    if (isParent && pending === undefined && (old === null || old.children === 0)) this.#childless.add(path);
+    const isChildless = old === null || (old.children === 0 && old.refusal === undefined);
+    if (isParent && pending === undefined && isChildless) this.#childless.add(path);
     if (old === null) return [toCreateChange(source)];
+    if (existing === "fill") {
+      if (old.refusal !== undefined) return [{ action: "keep", path, reason: "unreadable" }];
+      const acl = await this.#readAcl(path);
+      return acl === undefined ? [toCreateChange(source)] : planFill(source, old, acl);
+    }
     this.#unmatchedChildren += old.refusal === undefined
       ? old.children - Number(path !== this.#target)
       : Infinity;

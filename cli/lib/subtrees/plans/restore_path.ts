@@ -5,6 +5,7 @@ import { getSignalExitCode, interruptedTooLate, Interruption } from "../../kit/p
 import { listStopSignals } from "../../kit/process/stop_signals.ts";
 import { formatCount } from "../../kit/text/quantities.ts";
 import { progressLine } from "../../server_data/reading_progress.ts";
+import type { NotRestored } from "./not_restored.ts";
 import type { Change, Plan } from "./plan.ts";
 import { formatPlanId, identifyPlan, requireMatchingPlanId } from "./plan_id.ts";
 import { describeDryRun, formatStep, summarizeSteps } from "./plan_text.ts";
@@ -16,8 +17,9 @@ import {
   type OldZnodes,
   planRestore,
   type RestoreOptions,
+  type RestorePlan,
 } from "./restore_subtree.ts";
-import { showSteps } from "./show_plan.ts";
+import { keptReasons, showSteps } from "./show_plan.ts";
 import { describeLowQueues } from "../sequence_counters.ts";
 import type { PlanFlags } from "./plan_flags.ts";
 
@@ -34,6 +36,7 @@ export interface RestoredPath {
  * Writes a subtree of an earlier tree into an ensemble, and prints each change and a summary. Missing parents
  * of the old path are restored, too. The parent of a new path must exist.
  *
+ * @param findNotRestored Says what the plan does not bring back. The command then fails after its writes.
  * @throws {CliError} After the changes before it were printed.
  */
 export async function restorePath(
@@ -42,6 +45,7 @@ export async function restorePath(
   { servers, path, to }: RestoredPath,
   rules: Pick<RestoreOptions, "existing" | "deleteOthers">,
   flags: PlanFlags,
+  findNotRestored?: (plan: RestorePlan) => Promise<NotRestored>,
 ): Promise<void> {
   const parents = to === undefined ? await findMissingParents(client, path) : [];
   const first = parents[0] ?? to ?? path;
@@ -56,11 +60,16 @@ export async function restorePath(
     signal: new AbortController().signal,
     onCompared: (count) => progressLine.update(() => `${formatCount(count, "znode")} compared`),
   }).finally(() => progressLine.clear());
-  for (const warning of plan.warnings) printNotice(warning);
+  const { warnings = [], problems = [] } = await findNotRestored?.(plan) ?? {};
+  const losses = problems.map(({ sentence, command }) =>
+    `${sentence}\nThis command restores a copy that has them:\n  ${command}`
+  );
+  for (const warning of [...plan.warnings, ...warnings]) printNotice(warning);
   requireMatchingPlanId(flags.plan, () => identifyPlan(plan));
   if (dryRun) {
     for (const line of showPlan(plan, flags)) output.print(line);
     output.end();
+    losses.forEach(printNotice);
     return await checkRestore(client, plan);
   }
   const changes: Change[] = [];
@@ -74,18 +83,27 @@ export async function restorePath(
       onAdvanced: (counter) => printNotice(formatStep(counter, "done")),
       onWritten(written) {
         for (const change of written) {
-          const { action, path } = change;
           changes.push(change);
-          if (json) output.print(`${JSON.stringify({ action, path })}\n`);
-          else if (action !== "same") output.print(`${formatStep(change, "done")}\n`);
+          if (json) output.print(`${JSON.stringify(toJson(change))}\n`);
+          else if (change.action !== "same") output.print(`${formatWritten(change)}\n`);
         }
         output.end();
       },
     });
     if (!json) writeOut(`${summarizeSteps(changes, "done")}\n`);
   });
-  const incomplete = describeLowQueues(lowQueues);
-  if (incomplete !== undefined) throw failure(incomplete);
+  const incomplete = [describeLowQueues(lowQueues) ?? [], losses].flat();
+  if (incomplete.length > 0) throw failure(incomplete.join("\n"));
+}
+
+function toJson(change: Change) {
+  const { action, path } = change;
+  return { action, path, reason: action === "keep" ? change.reason : undefined };
+}
+
+function formatWritten(change: Change): string {
+  const { reason } = toJson(change);
+  return formatStep(change, "done") + (reason === undefined ? "" : `  ${keptReasons[reason]}`);
 }
 
 /** Delays the exit on a signal until `work` has stopped and reported the state that it leaves. */
@@ -121,8 +139,8 @@ function* showPlan(plan: Plan, { json, showData }: PlanFlags): Generator<string>
   const id = identifyPlan(plan);
   if (json) {
     const counters = new Map(plan.counters.map(({ path, from, to }) => [path, { from, to }]));
-    for (const { action, path } of plan.changes) {
-      yield `${JSON.stringify({ action, path, counter: counters.get(path), plan: id })}\n`;
+    for (const change of plan.changes) {
+      yield `${JSON.stringify({ ...toJson(change), counter: counters.get(change.path), plan: id })}\n`;
     }
     return;
   }

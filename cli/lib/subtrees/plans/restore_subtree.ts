@@ -11,7 +11,7 @@ import type { DataTree } from "../../../../src/tree/data_tree.ts";
 import { failure } from "../../kit/errors.ts";
 import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
 import { describeRefusal, explainApply } from "./explain_apply.ts";
-import { checkPlan, type Plan } from "./plan.ts";
+import { checkPlan, placeAtTarget, type Plan, type SourceZnode } from "./plan.ts";
 import { planChanges, type PlanOptions } from "./plan_changes.ts";
 import { listAncestorPaths } from "../nested_paths.ts";
 import type { ZnodeContent } from "../subtree.ts";
@@ -30,7 +30,11 @@ export function readOldTree(tree: DataTree): OldZnodes {
 
 export interface RestoreOptions
   extends Pick<PlanOptions, "deleteOthers" | "sourcePath" | "isShown" | "onCompared" | "signal"> {
-  readonly existing: "keep" | "replace";
+  readonly existing: "keep" | "fill" | "replace";
+}
+
+export interface RestorePlan extends Plan {
+  readonly sources: readonly SourceZnode[];
 }
 
 /**
@@ -43,9 +47,12 @@ export async function planRestore(
   znodes: Iterable<ZnodeContent>,
   target: string,
   options: RestoreOptions,
-): Promise<Plan> {
+): Promise<RestorePlan> {
   try {
-    return await planChanges(client, target, [...znodes], { ...options, acls: options.existing });
+    const all = [...znodes];
+    const acls = options.existing === "keep" ? "keep" : "replace";
+    const plan = await planChanges(client, target, all, { ...options, acls });
+    return { ...plan, sources: placeAtTarget(target, all) };
   } catch (error) {
     if (error instanceof NoNodeError && error.op === "create") {
       throw failure(`${target} cannot be created: its parent ${parentPath(target)} does not exist`);

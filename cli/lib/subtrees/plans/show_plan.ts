@@ -4,7 +4,7 @@ import { describeData } from "../../kit/text/data_excerpt.ts";
 import { formatCount } from "../../kit/text/quantities.ts";
 import type { Paint, Style } from "../../kit/text/style.ts";
 import { isProtected, showAcl, showAclChange } from "../acls.ts";
-import type { Change, Plan } from "./plan.ts";
+import type { Change, KeptReason, Plan } from "./plan.ts";
 import { formatStep } from "./plan_text.ts";
 import type { Counter } from "../sequence_counters.ts";
 import { diffData, diffSizes } from "../text_diff.ts";
@@ -18,9 +18,11 @@ export interface ShowOptions {
 
 const diffStyles: Readonly<Record<string, Style | undefined>> = { "-": "red", "+": "green", "@": "cyan" };
 
-const keptReasons = {
+export const keptReasons: Readonly<Record<KeptReason, string>> = {
   ephemeral: "(it is ephemeral)",
   above: "(ephemeral or hidden znodes are below it)",
+  differs: "(it has other data or another ACL)",
+  unreadable: "(no permission to read it)",
 };
 
 /** @returns A line for each step, and the diff after each change of data. */

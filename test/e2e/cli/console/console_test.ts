@@ -316,7 +316,7 @@ describe("over HTTP", () => {
     expect((await zk.getAcl("/shop/config")).acl).toEqual(acl);
     expect((await page.post("preview", { op: "undelete", path: "/shop/config" })).body).toMatchObject({
       znodes: 0,
-      warnings: [expect.stringContaining("exist again")],
+      warnings: [],
     });
     for (const path of ["/shop/config/port", "/shop/config", "/shop"]) await zk.delete(path);
     await page.run.stop();
@@ -896,7 +896,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     }).observe(document, { childList: true, subtree: true }); location.hash = "/gone"`);
     await browser.untilText("/gone/below");
     expect(await isThere("/gone")).toBe(false);
-    await browser.click("Create 2 znodes");
+    await browser.click("Restore 2 znodes");
     await browser.untilText("New child");
     expect((await latest("/gone/below")).text).toBe("kept in the logs");
     await page.run.stop();

@@ -153,13 +153,17 @@ describe.skipIf(chromium === null)("in a browser", () => {
     });
 
     test("says what it has not restored", async () => {
-      await plant("/anew/child");
+      await plant("/anew/child", "/anew/blank");
+      for (const path of ["/anew", "/anew/blank"]) await fixture.zk.setData(path, "old");
       await fixture.zk.create("/brief", "", { mode: "ephemeral" });
       await using page = await open("/");
       await remove(page, "/anew");
       await fixture.zk.create("/anew", "new");
+      await plant("/anew/blank");
       await page.browser.click("Put back");
-      await page.browser.untilText("These znodes exist again, and are not restored: /anew.");
+      await page.browser.untilText("the old data or ACL is not back: /anew. ");
+      expect(await page.read(".undo")).toContain('"zoon undelete /anew --to /anew-old"');
+      expect((await fixture.zk.getData("/anew/blank")).text).toBe("old");
       expect([(await fixture.zk.getData("/anew")).text, await has("/anew/child")]).toEqual(["new", true]);
       await remove(page, "/brief");
       expect(await page.read(".undo")).not.toContain("Put back");

@@ -53,9 +53,10 @@ async function deleteAll(root: string, around: (commit: () => Promise<void>) => 
   await last.catch(() => {});
 }
 
-async function undelete(path: string): Promise<void> {
+async function undelete(path: string, code = 0): Promise<string> {
   const result = await runZoon(["undelete", path, "-s", server.address, "--data-dir", server.dataDir]);
-  expect(result).toMatchObject({ code: 0 });
+  expect(result).toMatchObject({ code });
+  return result.err;
 }
 
 test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
@@ -72,6 +73,7 @@ test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
     /** The czxids of the removed znodes and of their ancestors, by path, and the last content by czxid. */
     const [removed, ancestors] = [new Map<string, number>(), new Map<string, number>()];
     const contents = new Map<number, string>();
+    const allRemoved: [path: string, czxid: number][] = [];
     let writes = 0;
     const writeAtRandom = async () => {
       const [path, count] = [pick(paths.slice(1)), ++writes];
@@ -95,6 +97,7 @@ test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
       for (const [path, { czxid }] of before) {
         if (after.has(path)) continue;
         removed.set(path, czxid);
+        allRemoved.push([path, czxid]);
         for (const each of listAncestorPaths(path)) ancestors.set(each, before.get(each)!.czxid);
       }
     });
@@ -102,7 +105,9 @@ test.each(Array.from({ length: countCases(24) }, (_, seed) => seed))(
     const restored = [...removed.keys()].flatMap((path) => [...listAncestorPaths(path), path])
       .map((path) => [path, contents.get(removed.get(path) ?? ancestors.get(path)!)]);
     const expected = { ...Object.fromEntries(restored), ...await readAll(root) };
-    await undelete(root);
+    const isAllBack = allRemoved.every(([path, czxid]) => expected[path] === contents.get(czxid)) &&
+      restored.every(([path, content]) => expected[path!] === content);
+    await undelete(root, isAllBack ? 0 : 1);
     expect(await readAll(root)).toEqual(expected);
   },
 );
@@ -155,4 +160,50 @@ test("a missing parent comes back as it was when it was deleted itself", async (
   await zk.delete("/parent");
   await undelete("/parent/child");
   expect((await zk.getData("/parent")).text).toBe("newer");
+});
+
+/** Deletes three znodes and their root. `remake` runs when only the root is left. @returns The old znodes. */
+async function deleteBeside(root: string, remake: (path: string) => Promise<unknown>) {
+  await zk.create(root, "top");
+  await zk.create(`${root}/api`, "key", { acl: parseAcl("world:anyone:cdr").acl });
+  await zk.create(`${root}/api/v1`, "one");
+  const before = await readAll(root);
+  let txns = 0;
+  await deleteAll(root, async (commit) => {
+    await commit();
+    if (++txns === 1) await remake(`${root}/api`);
+  });
+  expect(await zk.exists(root)).toBeNull();
+  return before;
+}
+
+test.each<[string, (path: string) => Promise<unknown>]>([
+  ["the deletion", (path) => zk.create(path)],
+  ["its maker", (path) => zk.create(path, "").then(() => zk.delete(path))],
+])("a blank znode that %s removes after the real one does not hide the real one", async (name, remake) => {
+  const root = `/blank-${name.replace(" ", "-")}`;
+  const before = await deleteBeside(root, remake);
+  await undelete(root);
+  expect(await readAll(root)).toEqual(before);
+});
+
+test("if the deletion removed two states of a znode, the advice brings the first", async () => {
+  const before = await deleteBeside("/two", (path) => zk.create(path, "defaults"));
+  const advice = (await undelete("/two", 1)).match(/zoon (undelete .*)/)![1].split(" ");
+  expect((await zk.getData("/two/api")).text).toBe("defaults");
+  expect(await runZoon(advice)).toMatchObject({ code: 0 });
+  expect(Object.values(await readAll("/two-old"))).toEqual(Object.values(before));
+});
+
+test("a znode is not back if an ephemeral one or an empty container has its path", async () => {
+  for (const path of ["/taken", "/taken/box", "/taken/leader"]) await zk.create(path, "old");
+  await deleteAll("/taken", (commit) => commit());
+  await zk.create("/taken");
+  await zk.create("/taken/box", "", { mode: "container" });
+  await zk.create("/taken/leader", "", { mode: "ephemeral" });
+  for (let run = 0; run < 2; run++) {
+    expect(await undelete("/taken", 1)).toContain("not back: /taken/box, /taken/leader\n");
+  }
+  expect((await zk.getData("/taken/box")).text).toBe("old");
+  expect((await zk.getData("/taken/leader")).text).toBe("");
 });

@@ -137,10 +137,13 @@ test("a subtree is put back only for a user who could read all of it", async () 
   await using server = await serveLog("");
   using read = spyOn(deletedSubtree, "readDeletedZnodes");
   const runDry = (childAcl: readonly Acl[]) => {
-    read.mockResolvedValue([
-      { relativePath: "/gone", czxid: 1, data: null, acl: acls.open },
-      { relativePath: "/gone/child", czxid: 2, data: null, acl: childAcl },
-    ]);
+    read.mockResolvedValue({
+      superseded: [],
+      znodes: [
+        { relativePath: "/gone", czxid: 1, data: null, acl: acls.open },
+        { relativePath: "/gone/child", czxid: 2, data: null, acl: childAcl },
+      ],
+    });
     return runUndeleteDry(server.client, server.source, "/gone", new AbortController().signal);
   };
   expect((await failure(runDry(acls.closed))).message).toStartWith("You lack permission");

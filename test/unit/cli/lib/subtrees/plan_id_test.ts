@@ -11,7 +11,7 @@ function create(path: string, text: string): Change {
 }
 
 function remove(path: string, version: number): Change {
-  const old = { version, mzxid: 5, isEphemeral: false, children: 0, sequence: 0 };
+  const old = { version, czxid: 1, mzxid: 5, isEphemeral: false, children: 0, sequence: 0 };
   return { action: "delete", path, old };
 }
 
