@@ -63,6 +63,8 @@ export type TraceEvent =
   | { readonly kind: "hold"; readonly session: bigint; readonly timeoutMs: number; readonly heardMs: number }
   /** The hold on a client connection ended: either it is served again, or the server stopped waiting. */
   | { readonly kind: "holdEnd"; readonly session: bigint; readonly isKept: boolean }
+  /** The server gives a session to a client's connection, new or held. `zxid` is that of its tree. */
+  | { readonly kind: "session"; readonly session: bigint; readonly zxid: number }
   /** A packet between servers; `packet` is its name in ZooKeeper. */
   | {
     readonly kind: "send" | "receive";

@@ -152,9 +152,11 @@ export class ClientSessions {
 
   /**
    * Makes an adopted session local again if its createSession was lost with the last leader. The write that
-   * began the upgrade is sent again, and repeats it.
+   * began the upgrade is sent again, and repeats it. The tree also lacks a session that has just ended, but
+   * its closeSession has ended the connection.
    */
   undoLostUpgrade(connection: Connection): void {
+    if (!connection.isConnected) return;
     const { id, timeoutMs, isLocal } = connection.session!;
     if (isLocal || !this.opensLocal || this.#options.tree.sessions.has(id)) return;
     this.global.remove(id);
@@ -162,8 +164,17 @@ export class ClientSessions {
   }
 
   #assignSession(connection: Connection, session: Session): Session {
-    session.owner = connection;
+    this.#setOwner(session, connection);
     return connection.session = session;
+  }
+
+  #setOwner(session: Session, owner: SessionOwner): void {
+    session.owner = owner;
+    this.#options.trace?.({
+      kind: "session",
+      session: session.id,
+      zxid: this.#options.tree.lastProcessedZxid,
+    });
   }
 
   /** Closes the session's previous connection, as `claimant` takes the session over. */
@@ -191,7 +202,7 @@ export class ClientSessions {
 
   #attach(claimant: SessionClaimant, session: Session): void {
     this.#detach(session, claimant.sessionOwner);
-    session.owner = claimant.sessionOwner;
+    this.#setOwner(session, claimant.sessionOwner);
     claimant.onSessionReady(session, session.moveZxid);
   }
 

@@ -111,6 +111,13 @@ export const sessions: readonly Mutation[] = [
     noticedBy: ["upgrade-in-an-election"],
   },
   {
+    bug: "a session that has ended while its connection was held lives on as a local one",
+    file: "src/serving/client_sessions.ts",
+    from: "    if (!connection.isConnected) return;\n",
+    to: "",
+    noticedBy: ["session-ends-while-held", "seeds"],
+  },
+  {
     bug: "sessions expire before their timeout",
     file: "src/session/session_tracker.ts",
     from: "(Math.floor((heardMs + timeoutMs) / this.#tickMs) + 1) * this.#tickMs",

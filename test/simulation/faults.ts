@@ -3,7 +3,9 @@ import type { TraceEvent } from "../../src/base/trace.ts";
 import { type FaultKind, faultKinds, type Parameters } from "./parameters.ts";
 import { ConfigError } from "../../src/config/config_error.ts";
 import { flipDigest, flipStat, flipValue } from "../kit/storage/bad_memory.ts";
+import { serverOf } from "./checkers/checker.ts";
 import { znodesOf } from "./checkers/equal_trees.ts";
+import { askToExpire } from "./clients/ask_to_expire.ts";
 import { sendCrowd } from "./clients/crowd.ts";
 import { DeletedFiles } from "./deleted_files.ts";
 import { DiskDamage } from "./disk_damage.ts";
@@ -221,6 +223,8 @@ export class Faults {
         return this.#slowDisk(server);
       case "stallQuorum":
         return this.#stalledQuorum.strike(() => this.#isOver);
+      case "endHeldSession":
+        return this.#endHeldSession(leader);
       case "crowd":
         return sendCrowd(this.#ensemble, server, this.#chance);
       case "badMemory":
@@ -317,6 +321,20 @@ export class Faults {
       if (isEmptied) this.#tell(`disk of server ${follower.id} loses all files`);
       else follower.kill();
       follower.start();
+    });
+  }
+
+  /** A client hangs. An operator ends its session just as its server loses the link to the leader. */
+  #endHeldSession(leader: SimServer | undefined): void {
+    const { clients, network } = this.#ensemble;
+    // The runs of recipes have other clients.
+    if (leader === undefined || clients.length === 0) return;
+    this.#chance.pick(clients).hang(({ id, server }) => {
+      if (this.#isOver || !leader.isServing) return;
+      for (const link of this.#ensemble.quorumLinks([this.#ensemble.server(serverOf(server)), leader])) {
+        network.reset(link);
+      }
+      askToExpire(leader, id);
     });
   }
 

@@ -42,6 +42,7 @@ export const faultKinds = [
   "deleteFiles",
   "lostAck",
   "stallQuorum",
+  "endHeldSession",
 ] as const;
 
 /** One of {@link faultKinds}. */
@@ -66,6 +67,7 @@ const specialKinds: ReadonlySet<FaultKind> = new Set([
   "deleteFiles",
   "lostAck",
   "stallQuorum",
+  "endHeldSession",
 ]);
 
 /** How often each kind happens in a run in which nothing fails. */
@@ -273,6 +275,7 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   faults.lostAck = chance.pick([0, 30, 100]);
   const volumeKb = drawn.purgeEveryMs > 0 ? chance.pick([0, 128, 1024]) : 0;
   faults.stallQuorum = chance.pick([0, 0, 2, 6]);
+  faults.endHeldSession = chance.pick([0, 20, 60]);
   return {
     ...drawn,
     volumeKb,

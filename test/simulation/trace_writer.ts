@@ -99,8 +99,9 @@ function messageOf(event: TraceEvent): string {
       return `config ${event.version.toString(16)} ${event.text.replaceAll("\n", " ")}`;
     case "violation":
       return `violation by ${event.peer}: ${event.reason}`;
+    case "session":
     case "hold":
-      return `hold 0x${event.session.toString(16)}`;
+      return `${event.kind} 0x${event.session.toString(16)}`;
     case "holdEnd":
       return `${event.isKept ? "keep" : "let go"} 0x${event.session.toString(16)}`;
     default:

@@ -6,6 +6,7 @@ import { AtMostOnce } from "./at_most_once.ts";
 import { CalmStays } from "./calm_stays.ts";
 import type { Checker, Fail } from "./checker.ts";
 import { CommittedIsDurable, type Voters } from "./committed_is_durable.ts";
+import { EndedSessionsAreRefused } from "./ended_sessions_are_refused.ts";
 import { EphemeralsOnce, type SessionExceptions } from "./ephemerals_once.ts";
 import { DeliveredIsCommitted } from "./delivered_is_committed.ts";
 import { EpochAckedOnce } from "./epoch_acked_once.ts";
@@ -156,6 +157,7 @@ export function allCheckers(
     ...clientCheckers(history, reference, clients, report),
     make((fail) => new ReadsSeeOwnWrites(history, fail)),
     make((fail) => new TrustedSessionsLive(history, ensemble.clocks, fail)),
+    make((fail) => new EndedSessionsAreRefused(history, fail)),
     make((fail) => new ReadOnlyServers(history, fail)),
     ...(ensemble.isCalm ? [make((fail) => new CalmStays(fail))] : []),
     make((fail) => new WorkersFollow(fail)),

@@ -110,6 +110,16 @@ export class SimClient implements SessionObserver {
     });
   }
 
+  /** Gives up the session, if it has a connection, and leaves that connection open. */
+  hang(onHung: (session: SimSession) => void): void {
+    this.#parts.process.take("io", () => {
+      const session = this.#session;
+      if (session?.isEstablished !== true) return;
+      session.hang();
+      onHung(session);
+    });
+  }
+
   onRenewed(session: SimSession, before: bigint): void {
     this.#parts.observer.onRenewed(session, before);
   }

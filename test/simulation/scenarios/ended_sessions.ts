@@ -1,23 +1,8 @@
 /** An operator ends a session with `close_session`. */
-import type { SessionEnd } from "../../../src/admin/http/close_session_command.ts";
-import type { SimServer } from "../machine/sim_server.ts";
+import { askToExpire } from "../clients/ask_to_expire.ts";
+import { reconnect } from "../clients/bare_reconnect.ts";
 import type { Scenario } from "./scenario.ts";
-import { Stage } from "./stage.ts";
-
-/** @returns Gets the outcome, once there is one. */
-function askToExpire(server: SimServer, id: bigint): { end?: SessionEnd } {
-  const outcome: { end?: SessionEnd } = {};
-  server.process!.take(
-    "io",
-    () =>
-      server.running!.admin.sessions.expire(
-        id,
-        { authorization: "digest super:any" },
-        (end) => outcome.end = end,
-      ),
-  );
-  return outcome;
-}
+import { event, Stage } from "./stage.ts";
 
 const answerWaitsForTheCommit: Scenario = {
   name: "close-session-waits-for-the-commit",
@@ -57,4 +42,22 @@ const leaderIsCutOff: Scenario = {
   },
 };
 
-export const endedSessions: readonly Scenario[] = [answerWaitsForTheCommit, leaderIsCutOff];
+const endedWhileHeld: Scenario = {
+  name: "session-ends-while-held",
+  summary: "An upgraded local session ends while its follower holds the connection. The session stays ended",
+  run(trace) {
+    const stage = new Stage({ trace, localSessions: true, syncLimit: 50 }).start();
+    const { leader, others: [follower] } = stage;
+    const client = stage.client(follower, { ticks: 20 });
+    client.create("/lock", "", true);
+    client.session.hang();
+    stage.at(event(follower, "hold"), () => askToExpire(leader, client.session.id));
+    stage.cut(follower).resetLink(leader, follower).pass(50);
+    stage.client(leader).create("/lock", "", true);
+    stage.heal(follower).until("the follower to serve", () => follower.isServing, 500).pass(10);
+    const outcome = reconnect(stage, client.session, follower);
+    stage.pass(50).expect(!outcome.isResumed, "the ended session is valid again").settle();
+  },
+};
+
+export const endedSessions: readonly Scenario[] = [answerWaitsForTheCommit, leaderIsCutOff, endedWhileHeld];
