@@ -53,13 +53,7 @@ export function sessionIdToHex(id: SessionId): string {
   return `0x${BigInt.asUintN(64, id).toString(16)}`;
 }
 
-/**
- * Reads what {@link sessionIdToHex} prints, or the id in decimal, signed or not. @returns Null for other
- * text.
- */
+/** Reads what {@link sessionIdToHex} prints. @returns Null for other text. */
 export function parseSessionId(text: string): SessionId | null {
-  if (!/^\s*(?:0x[\da-f]+|-?\d+)\s*$/i.test(text)) return null;
-  const number = BigInt(text);
-  const id = BigInt.asIntN(64, number);
-  return id === number || BigInt.asUintN(64, id) === number ? id : null;
+  return /^\s*0x[\da-f]{1,16}\s*$/i.test(text) ? BigInt.asIntN(64, BigInt(text)) : null;
 }

@@ -29,6 +29,8 @@ export interface CloseSessionHost extends Pick<CommandHost, "authenticate"> {
 }
 
 const example = 'send a body such as {"session_id": "0x100007f3a0001"}';
+const hexOnly = "session_id must be in hex, with 0x: tools that read JSON round a decimal id, and the " +
+  'rounded id can be that of another session. Take the id from "zoon shell sessions", or from cons';
 const bodySchema = z.object({ session_id: z.union([z.string(), z.number()]) });
 
 /** The command `close_session`: the leader expires one session now. It is for the super user. */
@@ -43,11 +45,8 @@ export async function closeSession(
   if ("error" in read) return { status: 400, error: read.error };
   const request = bodySchema.safeParse(read.json);
   if (!request.success) return { status: 400, error: `Missing required field: session_id; ${example}` };
-  const text = String(request.data.session_id);
-  const id = parseSessionId(text);
-  if (id === null) {
-    return { status: 400, error: `${JSON.stringify(text)} is no session id in hex or decimal: ${example}` };
-  }
+  const id = parseSessionId(String(request.data.session_id));
+  if (id === null) return { status: 400, error: `${hexOnly}; ${example}` };
   const name = sessionIdToHex(id);
   switch (await new Promise<SessionEnd>((done) => host.expire(id, caller, done))) {
     case "committed":

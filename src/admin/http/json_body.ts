@@ -4,8 +4,7 @@ const bodyBytesMax = 4096;
  * Reads the small JSON body of a command.
  *
  * @param example Says which body to send, for the errors. They begin as Apache's do.
- * @returns The body, or what is wrong with it. A whole number above 2^53, such as a session id, becomes a
- *   string with its exact digits.
+ * @returns The body, or what is wrong with it.
  */
 export async function readJsonBody(
   body: AsyncIterable<Uint8Array> | null,
@@ -19,12 +18,8 @@ export async function readJsonBody(
       text += decoder.decode(chunk, { stream: true });
       if (text.length > bodyBytesMax) throw new RangeError("the body is too long");
     }
-    return { json: JSON.parse(text, keepExactDigits) };
+    return { json: JSON.parse(text) };
   } catch {
     return { error: `Invalid JSON or failed to read request body: ${example}` };
   }
-}
-
-function keepExactDigits(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
-  return Number.isInteger(value) && !Number.isSafeInteger(value) ? context!.source : value;
 }

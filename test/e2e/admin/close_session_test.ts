@@ -34,8 +34,6 @@ async function closeSession(server: { log(): string }, id: string, password = "s
 test.each<[string, string[], (id: bigint) => string]>([
   ["in hex", [], (id) => `"${sessionIdToHex(id)}"`],
   ["in capitals, with workers", ["--workers", "2"], (id) => `"${sessionIdToHex(id).toUpperCase()}"`],
-  ["as a string of digits", [], (id) => `"${id}"`],
-  ["as a number above 2^53", [], String],
 ])("the super user ends a session that is named %s, and no other", async (_, flags, format) => {
   await using server = await startServer({ cfg, flags });
   await waitForWorkers(server, flags.length > 0 ? 1 : 0);
@@ -55,6 +53,16 @@ test.each<[string, string[], (id: bigint) => string]>([
       `an operator has ended it with close_session session=${id} .*operator=super operatorAddress=127.0.0.1`,
     ),
   );
+});
+
+test("a decimal id is refused, since JavaScript and jq round it to the id of another session", async () => {
+  await using server = await startServer({ cfg });
+  await using zk = await connect(server.address);
+  await zk.create("/lock", "", { mode: "ephemeral" });
+  for (const id of [`${zk.sessionId}`, `"${zk.sessionId}"`, `${Number(zk.sessionId)}`]) {
+    expect(await closeSession(server, id)).toEqual([400, expect.stringContaining("must be in hex")]);
+  }
+  await zk.delete("/lock");
 });
 
 test("text that is no session id is refused", async () => {
