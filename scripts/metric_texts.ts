@@ -30,7 +30,7 @@ export const metricTexts: Readonly<Record<string, readonly Row[]>> = {
     ["outstanding_requests", "requests that wait for their reply"],
     ["packets_received packets_sent", "messages from and to clients since the start"],
     ["bytes_received_count response_bytes watch_bytes", "bytes of requests, replies and watch events"],
-    ["min_client_response_size max_client_response_size last_client_response_size", "size of replies"],
+    ["min_client_response_size max_client_response_size last_client_response_size", "size of replies to requests that Apache's clients can send"],
     ["read_per_namespace write_per_namespace", "bytes read and written; dropped when the top-level znode is deleted"],
     ["request_throttle_wait_count", "times that the server stopped reading from a connection"],
     ["throttled_ops", "writes refused because too many were pending"],

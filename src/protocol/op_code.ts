@@ -48,6 +48,11 @@ export const OpCode = {
 
 export type OpCode = (typeof OpCode)[keyof typeof OpCode];
 
+/** False for the requests that only ClickHouse Keeper or Zoon has. Apache's clients cannot send them. */
+export function isApacheOpCode(code: number): boolean {
+  return code < OpCode.filteredList;
+}
+
 export const opCodeNames: ReadonlyMap<number, string> = new Map(
   Object.entries(OpCode).map(([name, code]) => [code, name]),
 );

@@ -225,6 +225,19 @@ describe("filtered lists", () => {
     }
   });
 
+  test("do not count for the largest reply, since Apache's clients cannot ask for them", () => {
+    const { bench, client } = family();
+    const { clientResponseSize } = bench.metrics;
+    const before = clientResponseSize.maximum;
+    const { body } = ask(bench, client, OpCode.listWithStatAndData, (writer) => {
+      encodeListWithStatAndData(writer, "/p", false, ChildKind.all, { stats: true, data: true });
+    });
+    expect(body.remaining).toBeGreaterThan(before);
+    expect(clientResponseSize.maximum).toBe(before);
+    ask(bench, client, OpCode.getChildren2, readBody("/p"));
+    expect(clientResponseSize.maximum).toBeGreaterThan(before);
+  });
+
   test("need READ for every child, unless they only name them", () => {
     const { bench, client } = family();
     create(bench, client, "/p/secret", 0, nobody);
