@@ -25,7 +25,6 @@ import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
 import { Snapshotter } from "./snapshots/snapshotter.ts";
 import { markOldFilesAsKept } from "./snapshots/keep_old_files.ts";
-import { findLogBytesMax } from "./snapshots/volume_space.ts";
 import type { LoadedSnapshot } from "./recovery/recovery.ts";
 import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
@@ -162,10 +161,7 @@ export class Database {
       onFatal: (error) => effects.onFatal(error),
       onFirstTxn: (zxid, bytes, start) =>
         history.onEpoch(epochOf(zxid), this.#lastZxid, fingerprintTxn(bytes, start)),
-      findLogBytesMax: () => {
-        const { volumeBytes } = this.survey;
-        return volumeBytes === null ? Infinity : findLogBytesMax(volumeBytes, tree.bytes);
-      },
+      findLogBytesMax: () => this.survey.logBytesMax,
       onSnapshotWanted: () => this.snapshots.take(),
     });
     this.#truncAndSnap = new TruncAndSnap({

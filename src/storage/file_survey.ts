@@ -1,12 +1,12 @@
 import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "./data_dirs.ts";
-import { DiskQueue, type DiskWork, fileCall, type ReadWork } from "./disk_work.ts";
+import { DiskQueue, type DiskWork, type ReadWork } from "./disk_work.ts";
 import { listByZxidInSteps } from "./file_names.ts";
-import { addFileSizes } from "./file_sizes.ts";
+import { addFileSizes, listPaths } from "./file_sizes.ts";
 import { findReplacedDirectories } from "./recovery/moved_files.ts";
 import type { PurgeConfig } from "../config/server_config.ts";
 import { areOldFilesKept } from "./snapshots/keep_old_files.ts";
-import { mayPurgeEarly, type VolumeBytes } from "./snapshots/volume_space.ts";
+import { findLogBytesMax, mayPurgeEarly } from "./snapshots/volume_space.ts";
 import type { NeededFiles } from "./needed_files.ts";
 
 /** Pause between two scans of the data directories, in ms: a minimum, plus some time for each file. */
@@ -27,8 +27,8 @@ export class FileSurvey {
   firstLoggedZxid: Zxid = 0;
   /** Directories of old data that may be removed to make room, the newest first. */
   replacedDirectories: readonly string[] = [];
-  /** Null until they are read, and if no purge would follow a snapshot: see `volume_space.ts`. */
-  volumeBytes: VolumeBytes | null = null;
+  /** The limit for a log by `volume_space.ts`; Infinity until it is read, or if that rule does not apply. */
+  logBytesMax = Infinity;
   readonly #dirs: DataDirs;
   readonly #purge: PurgeConfig | undefined;
   readonly #queue: DiskQueue;
@@ -61,17 +61,14 @@ export class FileSurvey {
     this.#lastZxid = zxid;
     this.#lastMs = nowMs;
     this.#queue.add(this.#needed.look());
-    this.#queue.add(this.#readVolumes());
+    this.#queue.add(this.#readVolume());
     this.#queue.add(this.#scanDirectories());
   }
 
-  *#readVolumes(): DiskWork {
+  *#readVolume(): DiskWork {
     const [dirs, purge] = [this.#dirs, this.#purge];
     if (!mayPurgeEarly(purge)) return;
-    this.volumeBytes = (yield* areOldFilesKept(dirs, purge)) ? null : {
-      snapshots: (yield* fileCall({ op: "volumeOf", path: dirs.snapshots })).bytes,
-      logs: (yield* fileCall({ op: "volumeOf", path: dirs.logs })).bytes,
-    };
+    this.logBytesMax = (yield* areOldFilesKept(dirs, purge)) ? Infinity : yield* findLogBytesMax(dirs);
   }
 
   *#scanDirectories(): DiskWork {
@@ -84,8 +81,8 @@ export class FileSurvey {
   }
 
   *#addSizes(directory: string): ReadWork<number> {
-    const { files, bytes } = yield* addFileSizes(directory, "sizeOf");
-    this.#files += files;
-    return bytes;
+    const paths = yield* listPaths(directory);
+    this.#files += paths.length;
+    return yield* addFileSizes(paths, "sizeOf");
   }
 }

@@ -7,13 +7,17 @@ export const storage: readonly Mutation[] = [
       "    if (yield* areOldFilesKept(dirs, config)) return;\n",
       "",
     ],
-    "each snapshot is followed by a purge, also on an empty volume": [
-      '    if (cause === "space" && !(yield* isShortOfSpace(dirs))) return;\n',
+    "a purge precedes each snapshot, also on an empty volume": [
+      "    if (makesRoom && !(yield* isShortOfSpace(dirs))) return;\n",
       "",
     ],
   }),
+  ...listMutations("src/storage/snapshots/purge.ts", "test/unit/storage/disk_space_test.ts", {
+    "the purge before a snapshot leaves only one snapshot": ["(makesRoom ? 1 : 0)", "(makesRoom ? 2 : 0)"],
+    "the purge before a snapshot leaves three snapshots": ["(makesRoom ? 1 : 0)", "0"],
+  }),
   ...listMutations("src/storage/snapshots/volume_space.ts", "test/unit/storage/disk_space_test.ts", {
-    "a volume that others have filled brings early snapshots": ["volumes.logs / 16", "0"],
+    "a volume that others have filled brings early snapshots": ["Math.ceil(bytes / 16)", "1"],
     "a small volume shortens the history that snapRetainDays keeps": [" && !purge.keepMs", ""],
   }),
   {
@@ -193,8 +197,8 @@ export const storage: readonly Mutation[] = [
   {
     bug: "a purge counts incomplete snapshots among those that it keeps",
     file: "src/storage/snapshots/purge.ts",
-    from: "whole[Math.max(0, whole.length - Math.max(keep, keepMin))].zxid",
-    to: "snapshots[Math.max(0, snapshots.length - Math.max(keep, keepMin))].zxid",
+    from: "whole[Math.max(0, whole.length - kept)].zxid",
+    to: "snapshots[Math.max(0, snapshots.length - kept)].zxid",
     noticedBy: ["test/unit/storage/purge_test.ts"],
   },
   {

@@ -36,6 +36,8 @@ import { statIfIntact } from "../kit/files/stat_if_intact.ts";
 
 /** A server may write this many snapshots between two purges. */
 const surplusSnapshotsMax = 7;
+/** A volume needs room for three snapshots and their logs, and at times for a leader's snapshot. */
+const snapshotShareMax = 1 / 5;
 const movedKeptMs = 8 * 24 * 3600 * 1000;
 /** Assumed rate at which a leader sends a snapshot over a slow disk or network, in bytes per second. */
 const snapshotBytesPerSecond = 50e6;
@@ -195,6 +197,16 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
       `zoon purge ${storage.dataDir}; Apache's servers remove old files only with autopurge.purgeInterval=1`,
     );
   }
+  const volumeBytes = readVolume(storage.dataDir)?.bytes || Infinity;
+  if (snapshots.newestBytes > snapshotShareMax * volumeBytes) {
+    add(
+      "warning",
+      `a snapshot takes ${formatBytes(snapshots.newestBytes)} of a volume of ${formatBytes(volumeBytes)}. ` +
+        "Three snapshots and their logs may fill that volume",
+      `use a volume of at least ${formatBytes(snapshots.newestBytes / snapshotShareMax)}, or delete znodes`,
+      storage.dataDir,
+    );
+  }
   const needed = 2 * snapshots.newestBytes + storage.logPreallocateBytes;
   for (const directory of new Set([storage.dataDir, storage.dataLogDir])) {
     for (const path of findOldMovedDirectories(directory)) {
@@ -205,7 +217,7 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
         path,
       );
     }
-    const free = ignoreDiskError(() => nodeDisk.volumeOf(findExistingAncestor(directory)).freeBytes);
+    const free = readVolume(directory)?.freeBytes;
     if (free === undefined || free >= needed) continue;
     add(
       "error",
@@ -226,6 +238,10 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
       `initLimit=${Math.ceil(2 * neededMs / config.tickMs)}`,
     );
   }
+}
+
+function readVolume(directory: string) {
+  return ignoreDiskError(() => nodeDisk.volumeOf(findExistingAncestor(directory)));
 }
 
 /** True if `keepOldFiles` turns the purge off, or will do so from the next start on. */

@@ -14,6 +14,16 @@ const zeros = new Uint8Array(256 * 1024);
  */
 const smallWriteMax = 32 * 1024;
 
+/** How a log file is padded with zeros. */
+export interface Padding {
+  /** The file grows in steps of this many bytes (`preAllocSize`). 0 or less for no padding. */
+  readonly stepBytes: number;
+  /** The size at which the log rolls. The padding ends there, since it takes space without sparse files. */
+  readonly bytesMax: number;
+}
+
+export const noPadding: Padding = { stepBytes: 0, bytesMax: 0 };
+
 /**
  * The txn log file that is being written. An fsync is faster if the file system has only content to store,
  * and neither a new length nor the places of new blocks. So the file gets a new length before it is full, and
@@ -21,7 +31,7 @@ const smallWriteMax = 32 * 1024;
  */
 export class LogFile {
   readonly #file: FileHandle;
-  readonly #preallocBytes: number;
+  readonly #padding: Padding;
   /** File offset of the end of the last complete entry. */
   #endBytes = logHeaderBytes;
   #fileBytes: number;
@@ -29,10 +39,10 @@ export class LogFile {
   #blocksEnd = logHeaderBytes;
 
   /** @param file A file that {@link createLog} created. */
-  constructor(file: FileHandle, preallocBytes: number) {
+  constructor(file: FileHandle, padding: Padding) {
     this.#file = file;
-    this.#fileBytes = computeInitialLogBytes(preallocBytes);
-    this.#preallocBytes = preallocBytes;
+    this.#fileBytes = computeLength(logHeaderBytes, logHeaderBytes, padding);
+    this.#padding = padding;
   }
 
   get path(): string {
@@ -64,7 +74,7 @@ export class LogFile {
     }
     const position = this.#endBytes;
     const end = position + bytes;
-    const padded = computePaddedLogBytes(end, this.#fileBytes, this.#preallocBytes);
+    const padded = computeLength(end, this.#fileBytes, this.#padding);
     if (padded > this.#fileBytes) {
       yield extendFile(file, padded);
       this.#fileBytes = padded;
@@ -103,17 +113,19 @@ export class LogFile {
  *   leave.
  * @throws {DiskError}
  */
-export function* createLog(path: string, preallocBytes: number, forceSync: boolean): DiskWork {
+export function* createLog(path: string, padding: Padding, forceSync: boolean): DiskWork {
   using file = yield* fileCall({ op: "open", path, mode: "create" });
   yield { op: "write", file, chunks: [logHeader as Uint8Array], position: 0 };
-  if (preallocBytes > 0) yield extendFile(file, computeInitialLogBytes(preallocBytes));
+  const padded = computeLength(logHeaderBytes, logHeaderBytes, padding);
+  if (padded > logHeaderBytes) yield extendFile(file, padded);
   if (forceSync) yield { op: "fsync", file };
   // Windows cannot rename an open file.
   yield { op: "close", file };
 }
 
-function computeInitialLogBytes(preallocBytes: number): number {
-  return computePaddedLogBytes(logHeaderBytes, logHeaderBytes, preallocBytes);
+/** @returns The length to which a file of `fileBytes` is padded, for a write that ends at `endBytes`. */
+function computeLength(endBytes: number, fileBytes: number, { stepBytes, bytesMax }: Padding): number {
+  return Math.max(fileBytes, Math.min(bytesMax, computePaddedLogBytes(endBytes, fileBytes, stepBytes)));
 }
 
 function extendFile(file: FileHandle, bytes: number): FileCall {

@@ -5,7 +5,7 @@ import type { AsyncDisk, DiskError } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { type LogBatch, LogEntryBuffer } from "./log_entry_buffer.ts";
-import { createLog, LogFile } from "./log_file.ts";
+import { createLog, LogFile, type Padding } from "./log_file.ts";
 import type { RecentFsyncs } from "./recent_fsyncs.ts";
 import type { RollPolicy } from "./roll_policy.ts";
 import {
@@ -112,10 +112,15 @@ export class LogWriter {
   #txnsSinceSnapshot = 0;
 
   constructor(options: LogWriterOptions) {
-    const { disk, directory, preallocBytes, forceSync } = this.#options = options;
+    const { disk, directory, forceSync } = this.#options = options;
     this.#buffer = new LogEntryBuffer(forceSync ? "behind the first" : "all");
-    const creating = (path: string) => createLog(path, preallocBytes, forceSync);
+    const creating = (path: string) => createLog(path, this.#padding, forceSync);
     this.#next = new StagedFile(disk, joinPath(directory, nextLogName), creating);
+  }
+
+  get #padding(): Padding {
+    const { preallocBytes, rollPolicy } = this.#options;
+    return { stepBytes: preallocBytes, bytesMax: rollPolicy.bytesMax };
   }
 
   /** True while an appended txn is neither durable nor refused. Stays true after a fatal error. */
@@ -208,10 +213,10 @@ export class LogWriter {
 
   /** @throws {DiskError} If the log file cannot be created. At worst, an empty log is left behind. */
   *#beginFile(firstZxid: Zxid): DiskWork {
-    const { directory, preallocBytes, logger } = this.#options;
+    const { directory, logger } = this.#options;
     const path = joinPath(directory, logName(firstZxid));
     yield* this.#next.renameTo(path, "header");
-    this.#file = new LogFile(yield* fileCall({ op: "open", path, mode: "write" }), preallocBytes);
+    this.#file = new LogFile(yield* fileCall({ op: "open", path, mode: "write" }), this.#padding);
     this.fileZxid = firstZxid;
     logger.debug("Starting a new txn log", { path });
   }

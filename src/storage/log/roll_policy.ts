@@ -40,12 +40,13 @@ export class RollPolicy {
    * @param logBytes Their size. Apache also counts the preallocated zeros, and may roll at each write.
    */
   isDue(txns: number, logBytes: number): boolean {
+    return txns > this.#txnsMax || logBytes > this.#bytesShare * this.bytesMax;
+  }
+
+  /** A snapshot is due at the latest after this many bytes of txns. Infinity for no limit. */
+  get bytesMax(): number {
     const { snapSizeLimitBytes, findLogBytesMax } = this.#limits;
-    const bytesMax = Math.min(
-      snapSizeLimitBytes > 0 ? snapSizeLimitBytes : Infinity,
-      findLogBytesMax?.() ?? Infinity,
-    );
-    return txns > this.#txnsMax || logBytes > this.#bytesShare * bytesMax;
+    return Math.min(snapSizeLimitBytes > 0 ? snapSizeLimitBytes : Infinity, findLogBytesMax?.() ?? Infinity);
   }
 
   /** @returns True if the log is at least halfway to the txn count or size at which a snapshot is due. */

@@ -3,6 +3,7 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { attempt, type DiskWork, fileCall, fsyncDirectoryCall, type ReadWork } from "../disk_work.ts";
 import { joinPath, listByZxidInSteps, nameOf, parentOf, parseZxidFromName } from "../file_names.ts";
+import { listPaths } from "../file_sizes.ts";
 import { discardFile, renameDurably } from "../small_files.ts";
 
 /**
@@ -25,8 +26,9 @@ const replacedKeptMs = 7 * 24 * 3600 * 1000;
 /** Suffix that marks a directory of replaced files as redundant: the leader had all of their txns. */
 export const redundantEnding = "-redundant";
 /**
- * Those are removed early if newer directories have this number of snapshots. Otherwise a member that often
- * lags could fill its disk. All others may be the last copy of some txns.
+ * Those are removed early if the volume is short of space, or if newer directories have this number of
+ * snapshots. Otherwise a member that often lags could fill its disk. All others may be the last copy of some
+ * txns.
  */
 const replacedSnapshotsMax = 3;
 const pieceBytes = 256 * 1024;
@@ -224,17 +226,26 @@ export function* findExpiredReplacedFiles(
       (name.includes(redundantEnding) && snapshots >= replacedSnapshotsMax);
     for (const path of paths) {
       const files = yield* listIfPermitted(path);
-      if (isOld) old.push(...files.map((file) => joinPath(path, file)));
-      snapshots += files.filter((file) => parseZxidFromName(file, "snapshot") !== null).length;
+      if (isOld) old.push(...files);
+      snapshots += files.filter((file) => parseZxidFromName(nameOf(file), "snapshot") !== null).length;
     }
   }
   return old;
 }
 
+/** @returns Paths of the files in all directories with {@link redundantEnding}. @throws {DiskError} */
+export function* findRedundantFiles(dirs: DataDirs): ReadWork<string[]> {
+  const files: string[] = [];
+  for (const path of yield* findReplacedDirectories(dirs)) {
+    if (nameOf(path).includes(redundantEnding)) files.push(...yield* listIfPermitted(path));
+  }
+  return files;
+}
+
 /** A directory of old files may belong to another user. That must not end each purge. */
 function* listIfPermitted(path: string): ReadWork<string[]> {
   try {
-    return yield* fileCall({ op: "list", path });
+    return yield* listPaths(path);
   } catch (error) {
     if (error instanceof DiskError && error.code === "EACCES") return [];
     throw error;

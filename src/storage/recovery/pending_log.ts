@@ -16,7 +16,7 @@ import type { DataDirs } from "../data_dirs.ts";
 import { type DiskWork, fileCall, fsyncDirectoryCall, type ReadWork } from "../disk_work.ts";
 import { type DatedFile, joinPath, listByZxidInSteps, logName, partialName } from "../file_names.ts";
 import { LogEntryBuffer } from "../log/log_entry_buffer.ts";
-import { createLog, LogFile } from "../log/log_file.ts";
+import { createLog, LogFile, noPadding } from "../log/log_file.ts";
 import { discardFile, renameDurably } from "../small_files.ts";
 
 const pendingName = /^\.log\.([0-9a-f]+)\.after\.([0-9a-f]+)$/;
@@ -40,9 +40,9 @@ export function* writePendingLog(
 }
 
 function* writeLog(path: string, zxidBefore: Zxid, txns: readonly LoggedEntry[]): DiskWork {
-  yield* createLog(path, 0, false);
+  yield* createLog(path, noPadding, false);
   using file = yield* fileCall({ op: "open", path, mode: "write" });
-  const [log, buffer] = [new LogFile(file, 0), new LogEntryBuffer()];
+  const [log, buffer] = [new LogFile(file, noPadding), new LogEntryBuffer()];
   for (const txn of txns) {
     buffer.append(txn.bytes, txn.start, txn.end, txn.zxid);
     if (buffer.length < batchBytes && txn !== txns.at(-1)) continue;

@@ -40,7 +40,7 @@ export function* computeFirstPurgeDelay(
     if (files.length === 0) return graceMs;
     const inMs = Math.min(graceMs, (yield* findGracePeriodEnd(dirs, rules.nowMs)) - rules.nowMs);
     if (inMs <= soonMs) return soonMs;
-    const sooner = mayPurgeEarly(config) ? ", or after a snapshot if the volume is short of space" : "";
+    const sooner = mayPurgeEarly(config) ? ", or sooner if the volume is short of space" : "";
     logger.warn(
       `Old snapshots and txn logs will be removed in ${Math.ceil(inMs / 60_000)} minutes${sooner}. ` +
         "To keep them, set autopurge.purgeInterval=0",

@@ -2,7 +2,7 @@ import { type DiskError, isDiskDamage } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { type DatedFile, listByZxidInSteps } from "../file_names.ts";
 import { readTxnTimes } from "../log/log_times.ts";
-import { findExpiredReplacedFiles, removeOldFile } from "../recovery/moved_files.ts";
+import { findExpiredReplacedFiles, findRedundantFiles, removeOldFile } from "../recovery/moved_files.ts";
 import { listCompleteSnapshotsInSteps } from "./snapshot_reader.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { attempt, type DiskWork, type ReadWork } from "../disk_work.ts";
@@ -20,6 +20,8 @@ export interface PurgeRules {
   readonly sinceMs?: number;
   /** The current time, in ms since 1970. */
   readonly nowMs: number;
+  /** Makes room for a snapshot: it counts among those that are kept, and redundant old files are removed. */
+  readonly makesRoom?: boolean;
 }
 
 /**
@@ -40,19 +42,22 @@ export function* findPurgeableFiles(
   isWanted = () => true,
 ): ReadWork<string[]> {
   const unneeded = yield* findUnneededFiles(dirs, rules, isWanted);
-  return [...unneeded, ...yield* findExpiredReplacedFiles(dirs, rules.nowMs, rules.sinceMs)];
+  const expired = yield* findExpiredReplacedFiles(dirs, rules.nowMs, rules.sinceMs);
+  const redundant = rules.makesRoom ? yield* findRedundantFiles(dirs) : [];
+  return [...new Set([...unneeded, ...expired, ...redundant])];
 }
 
 function* findUnneededFiles(
   dirs: DataDirs,
-  { keep, sinceMs, nowMs }: PurgeRules,
+  { keep, sinceMs, nowMs, makesRoom }: PurgeRules,
   isWanted: () => boolean,
 ): ReadWork<string[]> {
   const snapshots = yield* listByZxidInSteps(dirs.snapshots, "snapshot");
   const whole = yield* listCompleteSnapshotsInSteps(dirs.snapshots);
   if (whole.length === 0) return [];
   const logs = yield* listByZxidInSteps(dirs.logs, "log");
-  let oldestKept = whole[Math.max(0, whole.length - Math.max(keep, keepMin))].zxid;
+  const kept = Math.max(keep, keepMin) - (makesRoom ? 1 : 0);
+  let oldestKept = whole[Math.max(0, whole.length - kept)].zxid;
   if (sinceMs !== undefined) {
     const needed = yield* findLastOldLog(logs, oldestKept, { sinceMs, nowMs }, isWanted);
     oldestKept = Math.min(oldestKept, (whole.findLast(({ zxid }) => zxid <= needed) ?? whole[0]).zxid);

@@ -30,7 +30,7 @@ export interface SnapshotterOptions extends DataFiles {
   readonly withLastZxid: boolean;
   /** Undefined if purges are off. */
   readonly purge: PurgeConfig | undefined;
-  /** False between two roles. A snapshot is then followed by no purge: a repair may need the old files. */
+  /** False between two roles. No purge comes before a snapshot then: a repair may need the old files. */
   isServing(): boolean;
   /** See SnapshotWriterOptions. */
   schedule(work: () => void): void;
@@ -50,9 +50,6 @@ export interface LastSnapshot {
   readonly timeMs: number;
 }
 
-/** A purge is due by its interval, or follows a snapshot if the volume is short of space. */
-type PurgeCause = "interval" | "space";
-
 /** The pause after a failed snapshot doubles from the first of these values to the second, in ms. */
 const pauseMsMin = 10_000;
 const pauseMsMax = 600_000;
@@ -62,8 +59,8 @@ export class Snapshotter {
   readonly #options: SnapshotterOptions & ReceivedSnapshotOptions;
   readonly #purges: DiskQueue;
   #isPurgeWanted = false;
-  /** The purges that are running or queued. */
-  readonly #pendingPurges = new Set<PurgeCause>();
+  /** True while a purge of {@link purge} is running or queued. */
+  #isPurging = false;
   /** Why the last snapshot could not be written; null if it was written. */
   error: DiskError | null = null;
   /** The newest complete snapshot since the start; undefined before the first. */
@@ -190,18 +187,17 @@ export class Snapshotter {
         }
         const ms = Math.round(clock.monotonicMs() - beganMs);
         metrics.snapshotTime.record(ms);
-        const isOfStart = this.#dueMs === 0;
         this.#onWritten(zxid);
         logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
         if (this.#isInterim) this.#options.queue.add(this.#replaceInterim(this.last!));
-        // A start alone must not remove the old files that `first_purge.ts` leaves for an hour.
-        if (!isOfStart) this.#options.queue.add(null, () => this.#purgeIfShortOfSpace());
         onEnd(file, writer.length);
       },
       this.#options.queue,
       zxid,
     );
     this.#writing = { writer, onEnd };
+    // A start alone must not remove the old files that `first_purge.ts` leaves for an hour.
+    if (!this.isWritingAfterReplay) this.#makeRoom();
     writer.start(this.#prepare(writer.path));
   }
 
@@ -266,40 +262,39 @@ export class Snapshotter {
 
   /** Begins to remove files that no kept snapshot needs, unless the last purge is still running. */
   purge(config: PurgeConfig): void {
-    this.#queuePurge(config, "interval");
-  }
-
-  #purgeIfShortOfSpace(): void {
-    const { purge, isServing } = this.#options;
-    if (mayPurgeEarly(purge) && isServing()) this.#queuePurge(purge, "space");
-  }
-
-  #queuePurge(config: PurgeConfig, cause: PurgeCause): void {
-    if (this.#pendingPurges.has(cause)) return;
-    this.#pendingPurges.add(cause);
-    this.#isPurgeWanted = true;
-    this.#purges.add(this.#purge(config, cause), (error) => {
-      this.#pendingPurges.delete(cause);
-      if (error !== null) {
-        this.#options.logger.error("Old files could not be removed", { error: error.message });
-      }
+    if (this.#isPurging) return;
+    this.#isPurging = this.#isPurgeWanted = true;
+    this.#purges.add(this.#purge(config, false), (error) => {
+      this.#isPurging = false;
+      this.#logPurgeError(error);
     });
   }
 
-  *#purge(config: PurgeConfig, cause: PurgeCause): DiskWork {
+  /** Purges before the next snapshot, if space is short. That snapshot begins even if the purge fails. */
+  #makeRoom(): void {
+    const { purge, isServing, queue } = this.#options;
+    if (!mayPurgeEarly(purge) || !isServing()) return;
+    this.#isPurgeWanted = true;
+    queue.add(this.#purges.addAndWait(this.#purge(purge, true)), (error) => this.#logPurgeError(error));
+  }
+
+  #logPurgeError(error: Error | null): void {
+    if (error !== null) {
+      this.#options.logger.error("Old files could not be removed", { error: error.message });
+    }
+  }
+
+  *#purge(config: PurgeConfig, makesRoom: boolean): DiskWork {
     const { dirs, logger } = this.#options;
     if (yield* areOldFilesKept(dirs, config)) return;
-    if (cause === "space" && !(yield* isShortOfSpace(dirs))) return;
-    const { length: files } = yield* purgeFiles(
-      dirs,
-      this.#makePurgeRules(config),
-      () => this.#isPurgeWanted,
-    );
+    if (makesRoom && !(yield* isShortOfSpace(dirs))) return;
+    const rules = { ...this.#makePurgeRules(config), makesRoom };
+    const { length: files } = yield* purgeFiles(dirs, rules, () => this.#isPurgeWanted);
     if (files === 0) return;
     logger.info("Old snapshots and txn logs removed", {
       files,
       keptSnapshots: config.keepSnapshots,
-      ...cause === "space" && { reason: "the volume is short of space" },
+      ...makesRoom && { reason: "the volume is short of space" },
     });
   }
 

@@ -1,8 +1,9 @@
 /** Which old files a server keeps: all that Apache has kept, and no more than its volume can hold. */
 import { describe, expect, test } from "bun:test";
+import { seededRandom } from "../../../src/base/random.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { findLogBytesMax } from "../../../src/storage/snapshots/volume_space.ts";
+import { parentOf } from "../../../src/storage/file_names.ts";
 import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
 import {
   appendDurably,
@@ -10,8 +11,8 @@ import {
   type OpenDatabase,
   openDatabase,
 } from "../../kit/storage/databases.ts";
-import { dirs, namesIn, RecordedLogger } from "../../kit/storage/log_files.ts";
-import { entryOf } from "../../kit/storage/txns.ts";
+import { dirs, namesIn, RecordedLogger, recoverFrom } from "../../kit/storage/log_files.ts";
+import { create, entryOf } from "../../kit/storage/txns.ts";
 
 const marker = `${dirs.snapshots}/keepOldFiles`;
 const mb = 2 ** 20;
@@ -26,6 +27,7 @@ class Server {
   constructor(volumeBytes = Infinity) {
     this.disk.capacityBytes = this.disk.volumeBytes = volumeBytes;
     this.disk.makeDirectory(dirs.snapshots);
+    for (const path of ["/", parentOf(dirs.snapshots)]) this.disk.fsyncDirectory(path);
   }
 
   get snapshots(): number {
@@ -45,16 +47,31 @@ class Server {
     return this;
   }
 
+  get refusals(): string[] {
+    return this.open.user.lines.filter((line) => !line.startsWith("durable"));
+  }
+
+  /** Adds znodes of 20 kB, until the tree has about this size. */
+  fillTree(bytes: number): this {
+    for (let done = 0; done < bytes; done += 20_000) {
+      this.#commit(create(`/${done}`, { data: new Uint8Array(20_000) }));
+    }
+    return this;
+  }
+
   /** Logs and applies txns that leave the tree small. */
   write(count: number, dataBytes = 1): this {
     for (let done = 0; done < count; done++) {
-      const zxid = makeZxid(0, ++this.#counter);
-      const body = { type: OpCode.setData, path: "/", data: new Uint8Array(dataBytes), version: 1 } as const;
-      const bytes = entryOf(body, { zxid });
-      appendDurably(this.open, [{ zxid, bytes, start: 0, end: bytes.length }]);
-      this.open.tree.apply(bytes, 0, bytes.length, null, null);
+      this.#commit({ type: OpCode.setData, path: "/", data: new Uint8Array(dataBytes), version: 1 });
     }
     return this;
+  }
+
+  #commit(body: Parameters<typeof entryOf>[0]): void {
+    const zxid = makeZxid(0, ++this.#counter);
+    const bytes = entryOf(body, { zxid });
+    appendDurably(this.open, [{ zxid, bytes, start: 0, end: bytes.length }]);
+    this.open.tree.apply(bytes, 0, bytes.length, null, null);
   }
 
   /** Writes txns and snapshots until there are this many snapshots, or would be without a purge. */
@@ -129,8 +146,61 @@ describe("a small volume", () => {
   test.each([[[]], [["autopurge.purgeInterval=1"]], [["autopurge.purgeInterval=10m"]]])(
     "takes ten times its size in large values, with %p",
     (settings) => {
-      const server = new Server(2 * mb).start(...settings).write(1000, 20_000);
-      expect(server.open.user.lines.filter((line) => !line.startsWith("durable"))).toEqual([]);
+      expect(new Server(2 * mb).start(...settings).write(1000, 20_000).refusals).toEqual([]);
+    },
+  );
+
+  test.each([0.11, 0.14, 0.23])("takes twice its size beside a tree with %p of it", (share) => {
+    const server = new Server(4 * mb).start().fillTree(share * 4 * mb).write(420, 20_000);
+    expect([server.refusals, server.open.database.snapshots.error]).toEqual([[], null]);
+  });
+
+  test("loses its redundant old files, but none that may be the last copy of a txn", () => {
+    const server = new Server(4 * mb).start();
+    const [redundant, other] = ["-redundant", ""].map((ending) => {
+      const directory = `${dirs.snapshots}.replaced-29990101T000000${ending}`;
+      server.disk.makeDirectory(directory);
+      server.disk.put(`${directory}/log.1`, new Uint8Array(ending === "" ? 1 : mb));
+      return directory;
+    });
+    expect(server.takeSnapshots(2).disk.exists(redundant)).toBe(true);
+    server.disk.put(`${redundant}/log.2`, new Uint8Array(1.5 * mb));
+    server.takeSnapshots(3);
+    expect([server.disk.exists(redundant), server.disk.exists(`${other}/log.1`)]).toEqual([false, true]);
+  });
+
+  test("gets its snapshot even if the purge fails", () => {
+    const server = new Server(2 * mb).start().takeSnapshots(5);
+    server.disk.volumeBytes = server.disk.usedBytes;
+    server.disk.fault = ({ operation }) => operation === "remove" ? "EACCES" : null;
+    expect(server.takeSnapshots(6).snapshots).toBe(6);
+    expect(server.logger.lines).toEqual([expect.stringContaining("Old files could not be removed")]);
+  });
+
+  test.each(["order", "sectors"] as const)(
+    "has two whole snapshots and their logs after a power cut at any step (%s)",
+    (loss) => {
+      let calls = 0;
+      for (let isWriting = true; isWriting; calls++) {
+        const server = new Server(2 * mb).start("snapCount=4").write(16);
+        const { disk, open: { database: { snapshots }, tree: { lastProcessedZxid } } } = server;
+        expect(server.snapshots).toBeGreaterThan(3);
+        disk.volumeBytes = disk.usedBytes;
+        disk.defers = "all";
+        snapshots.take();
+        for (let done = 0; done < calls && snapshots.isWriting; done++) disk.runLater();
+        isWriting = snapshots.isWriting;
+        if (!isWriting) expect(server.snapshots).toBeLessThanOrEqual(3);
+        disk.crash(seededRandom(calls), loss);
+        disk.defers = "fsyncs";
+        expect(recoverFrom(disk).lastZxid).toBe(lastProcessedZxid);
+        const names = namesIn(disk).filter((name) => name.startsWith("snapshot."));
+        const newest = Math.max(...names.map((name) => Number.parseInt(name.slice(9), 16)));
+        disk.remove(`${dirs.snapshots}/snapshot.${newest.toString(16)}`);
+        expect(server.snapshots).toBeGreaterThan(0);
+        expect(recoverFrom(disk).lastZxid).toBe(lastProcessedZxid);
+      }
+      expect(calls).toBeGreaterThan(10);
     },
   );
 
@@ -167,16 +237,21 @@ describe("a small volume", () => {
     expect(server.takeSnapshots(6).snapshots).toBe(6);
   });
 
-  test("is not purged by a start, which leaves old files for an hour, but after the next snapshot", () => {
+  test("is not purged by a start, which leaves old files for an hour, but before the next snapshot", () => {
     const server = new Server(2 * mb).start().takeSnapshots(5).write(1).stop();
     server.disk.volumeBytes = 1.5 * server.disk.usedBytes;
     expect(server.start().snapshots).toBe(6);
     expect(server.takeSnapshots(7).snapshots).toBe(3);
   });
 
-  test("limits the log to a sixteenth of its size, or to the size of a tree of up to an eighth", () => {
-    const limits = [1, 100, 101].map((tree) => findLogBytesMax({ logs: 800, snapshots: 8000 }, tree));
-    expect(limits).toEqual([50, 100, Infinity]);
-    expect(findLogBytesMax({ logs: 8000, snapshots: 800 }, 101)).toBe(Infinity);
+  test("pads a log to no more than a sixteenth of it, since the padding may take space", () => {
+    const { disk } = new Server(2 * mb).start("preAllocSize=65536").write(1);
+    expect(disk.sizeOf(`${dirs.logs}/log.1`)).toBe(mb / 8);
+  });
+
+  test("that reports a size of 0 brings no early snapshot", () => {
+    const server = new Server();
+    server.disk.volumeBytes = 0;
+    expect(server.start().write(10, 20_000).snapshots).toBe(1);
   });
 });

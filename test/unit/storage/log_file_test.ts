@@ -8,10 +8,11 @@ import { runNow } from "../../../src/storage/disk_work.ts";
 
 const preallocBytes = 4 * 1024 * 1024;
 
-function openFile() {
+function openFile(bytesMax = Infinity) {
+  const padding = { stepBytes: preallocBytes, bytesMax };
   const disk = new MemoryDisk();
-  runNow(disk, createLog("/log.1", preallocBytes, true));
-  const file = new LogFile(disk.open("/log.1", "write"), preallocBytes);
+  runNow(disk, createLog("/log.1", padding, true));
+  const file = new LogFile(disk.open("/log.1", "write"), padding);
   const append = (entries: Uint8Array) => {
     const batch = { chunks: [entries], bytes: entries.length, txns: 1, firstZxid: 1, lastZxid: 1 };
     runNow(disk, file.append(batch, 0, false));
@@ -50,4 +51,15 @@ test("a log takes entries until the disk is full, though the zeros behind them f
   }).toThrow(DiskError);
   // 11 blocks, as the header's has room for entries, too.
   expect(written).toBe(Math.floor((11 * 4096 - 16) / 1024));
+});
+
+test("a log is padded no further than the size at which it rolls, and can still grow beyond that size", () => {
+  const { disk, file, append } = openFile(1.5 * preallocBytes);
+  const lengths = [0.5, 0.75, 0.5, 0.25].map((steps) => {
+    append(new Uint8Array(steps * preallocBytes).fill(1));
+    return disk.sizeOf(file.path);
+  });
+  expect(lengths).toEqual([1, 1.5, 1.75, 2].map((steps) => steps * preallocBytes + (steps === 1.5 ? 0 : 16)));
+  expect(disk.bytesOf(file.path).includes(0, 16)).toBe(false);
+  expect(openFile(5000).disk.sizeOf(file.path)).toBe(5000);
 });

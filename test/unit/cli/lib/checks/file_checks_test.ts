@@ -6,6 +6,7 @@ import { checkData } from "../../../../../cli/lib/checks/data_checks.ts";
 import { checkConfig, checkFiles } from "../../../../../cli/lib/checks/file_checks.ts";
 import * as networkChecks from "../../../../../cli/lib/checks/network_checks.ts";
 import * as portChecks from "../../../../../cli/lib/checks/port_checks.ts";
+import { nodeDisk } from "../../../../../src/io/disk/node_disk.ts";
 import { freePort } from "../../../../../src/local_ensemble/free_port.ts";
 import { formatEpochFile } from "../../../../../src/storage/recovery/epoch_files.ts";
 import { makeTempDir } from "../../../../kit/processes/temporary.ts";
@@ -56,6 +57,15 @@ test("old files that are kept for Apache's sake are reported, also before the fi
   expect(examine([], { ...ofApache, epochHistory: 1 }).seen).not.toContain("never removed");
   expect(examine(["autopurge.purgeInterval=1"], { ...ofApache, keepOldFiles: 0 }).seen)
     .not.toContain("never removed");
+});
+
+test("a snapshot that takes over a fifth of its volume is reported", () => {
+  using _ = spyOn(nodeDisk, "volumeOf").mockReturnValue({ bytes: 10_000, freeBytes: 1e9 });
+  expect(examine([], { "snapshot.1": 2000 }).seen).not.toContain("volume");
+  expect(examine([], { "snapshot.1": 2400 }).seen).toContain(
+    "a snapshot takes 2.4 KB of a volume of 10 KB. Three snapshots and their logs may fill that volume → " +
+      "use a volume of at least 12 KB, or delete znodes",
+  );
 });
 
 test("a key that Apache takes only as a JVM flag need not be removed", () => {
