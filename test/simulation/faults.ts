@@ -224,7 +224,7 @@ export class Faults {
       case "stallQuorum":
         return this.#stalledQuorum.strike(() => this.#isOver);
       case "endHeldSession":
-        return this.#endHeldSession(leader);
+        return this.#endHeldSession();
       case "crowd":
         return sendCrowd(this.#ensemble, server, this.#chance);
       case "badMemory":
@@ -324,16 +324,15 @@ export class Faults {
     });
   }
 
-  /** A client hangs. An operator ends its session just as its server loses the link to the leader. */
-  #endHeldSession(leader: SimServer | undefined): void {
-    const { clients, network } = this.#ensemble;
-    // The runs of recipes have other clients.
-    if (leader === undefined || clients.length === 0) return;
-    this.#chance.pick(clients).hang(({ id, server }) => {
-      if (this.#isOver || !leader.isServing) return;
-      for (const link of this.#ensemble.quorumLinks([this.#ensemble.server(serverOf(server)), leader])) {
-        network.reset(link);
-      }
+  /** The holder of a lock hangs. An operator ends its session just as its server loses the leader. */
+  #endHeldSession(): void {
+    const ensemble = this.#ensemble;
+    const clients = ensemble.clients.filter(({ session }) => session?.isEstablished);
+    if (clients.length === 0) return;
+    this.#chance.pick(clients).hangWithLock(this.#parameters.tickMs / 4, ({ id, server }) => {
+      const [own, leader] = [ensemble.server(serverOf(server)), ensemble.leader()];
+      if (this.#isOver || leader === undefined) return;
+      for (const link of ensemble.quorumLinks([own, leader])) ensemble.network.reset(link);
       askToExpire(leader, id);
     });
   }

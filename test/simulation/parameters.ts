@@ -275,7 +275,8 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   faults.lostAck = chance.pick([0, 30, 100]);
   const volumeKb = drawn.purgeEveryMs > 0 ? chance.pick([0, 128, 1024]) : 0;
   faults.stallQuorum = chance.pick([0, 0, 2, 6]);
-  faults.endHeldSession = chance.pick([0, 20, 60]);
+  // A held session that the tree lacks may also be a local one whose upgrade was lost.
+  faults.endHeldSession = localSessions ? 60 : chance.pick([0, 0, 30]);
   return {
     ...drawn,
     volumeKb,

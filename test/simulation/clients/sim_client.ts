@@ -96,27 +96,33 @@ export class SimClient implements SessionObserver {
 
   /** Sends a last write, and abandons the session `afterMs` later, unless the session has ended by then. */
   abandonAfterWrite(afterMs: number, onAbandoned: () => void): void {
-    const { process } = this.#parts;
-    const session = this.#session;
     const data = `${this.name} is late ${++this.#lateWrites}`;
-    process.take("io", () => {
-      if (session?.isEstablished !== true || session.isOver) return;
-      session.submit({ kind: "setData", path: "/r/1", data, version: -1 });
-      process.setTimer(afterMs, () => {
-        if (session.isOver) return;
-        session.abandon();
-        onAbandoned();
-      });
+    this.#sendLast({ kind: "setData", path: "/r/1", data, version: -1 }, afterMs, (session) => {
+      session.abandon();
+      onAbandoned();
     });
   }
 
-  /** Gives up the session, if it has a connection, and leaves that connection open. */
-  hang(onHung: (session: SimSession) => void): void {
-    this.#parts.process.take("io", () => {
-      const session = this.#session;
-      if (session?.isEstablished !== true) return;
-      session.hang();
-      onHung(session);
+  /** Creates an ephemeral znode. `afterMs` later it gives up the session, and leaves the connection open. */
+  hangWithLock(afterMs: number, onHung: (session: SimSession) => void): void {
+    const data = `${this.name} is late ${++this.#lateWrites}`;
+    this.#sendLast(
+      { kind: "create", path: "/lock-", data, ephemeral: true, sequential: true },
+      afterMs,
+      (session) => {
+        session.hang();
+        onHung(session);
+      },
+    );
+  }
+
+  #sendLast(request: Request, afterMs: number, then: (session: SimSession) => void): void {
+    const { process } = this.#parts;
+    const session = this.#session;
+    process.take("io", () => {
+      if (session?.isEstablished !== true || session.isOver) return;
+      session.submit(request);
+      process.setTimer(afterMs, () => session.isOver || then(session));
     });
   }
 
