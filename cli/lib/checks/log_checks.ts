@@ -1,15 +1,14 @@
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { logTexts } from "../../../src/admin/log_texts.ts";
 import { getSicknessRemedy, sicknessCauses } from "../../../src/admin/sickness_text.ts";
 import { sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
 import { detectForeignProtocol } from "../../../src/serving/foreign_protocol.ts";
-import { wrongUsage } from "../kit/errors.ts";
 import type { Finding } from "../status/finding.ts";
-import { describeFileError } from "../kit/files/file_reason.ts";
 import { nounFor } from "../kit/text/quantities.ts";
+import { showText } from "../kit/text/show.ts";
+import { type LogLevel, readLogLevel, readLogLines } from "./log_lines.ts";
 
-/** At most this many bytes are read from the end of a log. */
-const logBytesMax = 64 * 1024 * 1024;
+/** A finding quotes at most this many characters of a line. */
+const quotedMax = 400;
 
 /** For each cause of sickness: the finding to report. */
 const sicknesses = {
@@ -92,39 +91,57 @@ const signs: readonly {
   },
 ];
 
-/** Searches the log of a server for signs of trouble. @throws {CliError} If it cannot be read. */
-export function checkLog(path: string): Finding[] {
-  const counts = new Map<string, Finding & { count: number; readonly line: string }>();
-  for (const line of readTail(path).split("\n")) {
-    for (const { pattern, severity, seen, advice } of signs) {
-      const match = pattern.exec(line);
-      const text = match === null ? undefined : seen(match);
-      if (text === undefined) continue;
-      const found = counts.get(text) ?? { severity, where: path, seen: text, advice, count: 0, line };
-      found.count++;
-      counts.set(text, found);
+/** Most lines have no sign, and one search tells that. */
+const anySign = matchAnyOf(...signs.map(({ pattern }) => pattern.source));
+
+/** What is reported of the errors and warnings in a log that no sign explains. */
+const otherLines: Partial<Record<LogLevel, Omit<Finding, "where">>> = {
+  error: {
+    severity: "warning",
+    seen: "the server logged errors",
+    advice: "read those lines. For a server that does not start, run zoon doctor with its zoo.cfg",
+  },
+  warn: {
+    severity: "note",
+    seen: "the server logged warnings",
+    advice: "read those lines; zoon status shows whether the server serves now",
+  },
+};
+
+/** @param file `-` for standard input. @throws {CliError} If the log cannot be read. */
+export async function checkLog(file: string): Promise<Finding[]> {
+  const where = file === "-" ? "standard input" : file;
+  const found = new Map<string, Omit<Finding, "where"> & { count: number; line: string }>();
+  let isLog = false;
+  for await (const line of readLogLines(file)) {
+    const level = readLogLevel(line);
+    isLog ||= level !== undefined;
+    const explained = anySign.test(line) ? findSigns(line) : [];
+    const other = level && otherLines[level];
+    for (const finding of explained.length === 0 && other ? [other] : explained) {
+      found.set(finding.seen, { ...finding, count: (found.get(finding.seen)?.count ?? 0) + 1, line });
     }
   }
-  return [...counts.values()].map(({ severity, where, seen, advice, count, line }) => ({
-    severity,
-    where,
-    seen: `${seen} (${count} ${nounFor(count, "line")}, such as "${line.trim().slice(0, 200)}")`,
-    advice,
-  }));
+  if (!isLog && found.size === 0) {
+    const advice =
+      "name the server's own log, as text or as a .gz file. For a service: journalctl -u zoon | zoon doctor --log -";
+    return [{ severity: "warning", where, seen: "no line of a server's log was read", advice }];
+  }
+  return found.values().map(({ severity, seen, advice, count, line }) => {
+    const quoted = showText(line.trim().slice(0, quotedMax));
+    return {
+      severity,
+      where,
+      seen: `${seen} (${count} ${nounFor(count, "line")}, such as "${quoted}")`,
+      advice,
+    };
+  }).toArray();
 }
 
-function readTail(path: string): string {
-  try {
-    const file = openSync(path, "r");
-    try {
-      const { size } = fstatSync(file);
-      const bytes = Buffer.alloc(Math.min(size, logBytesMax));
-      const count = readSync(file, bytes, 0, bytes.length, size - bytes.length);
-      return bytes.toString("utf8", 0, count);
-    } finally {
-      closeSync(file);
-    }
-  } catch (error) {
-    throw wrongUsage(`cannot read the log ${path}: ${describeFileError(error)}`);
-  }
+function findSigns(line: string): Omit<Finding, "where">[] {
+  return signs.flatMap(({ pattern, severity, seen, advice }) => {
+    const match = pattern.exec(line);
+    const text = match === null ? undefined : seen(match);
+    return text === undefined ? [] : [{ severity, seen: text, advice }];
+  });
 }

@@ -2,11 +2,11 @@ import { Command } from "@commander-js/extra-typings";
 import { withTlsFlags } from "../../lib/connect/tls_flags.ts";
 import {
   argument,
-  file,
   type FlagRows,
   type FlagValues,
   hosts,
   milliseconds,
+  text,
   withFlags,
 } from "../../lib/kit/command_line/flag_rows.ts";
 
@@ -24,11 +24,15 @@ Examples:
   $ zoon doctor /etc/zookeeper/conf/zoo.cfg
   $ zoon doctor -s zk1:2181,zk2:2181,zk3:2181
   $ zoon doctor --log /var/log/zookeeper/zookeeper.log
+  $ journalctl -u zoon --since today | zoon doctor --log -
   $ zoon doctor --json | jq '.findings[].advice'`;
 
 const flagRows = {
   server: { short: "s", value: hosts, about: "servers to examine: host:port,host:port…" },
-  log: { value: file, about: "log of a Zoon or Apache server, to search for signs of trouble" },
+  log: {
+    value: text("file", "input"),
+    about: "log of a Zoon or Apache server to search for trouble; may be .gz, or - for stdin",
+  },
   timeout: {
     value: milliseconds(600_000),
     about:

@@ -32,9 +32,11 @@ const styles = { error: "red", warning: "yellow", note: "dim" } as const;
 export async function runDoctor(flags: DoctorFlags): Promise<number> {
   const { zooCfg, server, log, timeout = answerMsMax, json } = flags;
   const findings = zooCfg === undefined ? [] : await checkFiles(zooCfg, timeout);
-  if (log !== undefined) findings.push(...checkLog(log));
-  /** Signs that the servers asked are not one whole ensemble. Even as notes they rule out "Nothing found". */
-  const doubts: Finding[] = [];
+  /**
+   * Even as notes, these rule out "Nothing found": warnings in a log, and signs that the servers asked are not
+   * one whole ensemble.
+   */
+  const doubts = log === undefined ? [] : await checkLog(log);
   if ((zooCfg === undefined && log === undefined) || server !== undefined) {
     const hosts = server ??
       await chooseDefaultServers((installed) => doubts.push(...findUnaskedMembers(installed)));

@@ -128,7 +128,7 @@ test.skipIf(whyNot !== undefined)(
     expect(await server.stop()).toMatchObject({ code: 0 });
     const log = makeTempPath();
     writeFileSync(log, server.err);
-    expect(checkLog(log)).toContainEqual(
+    expect(await checkLog(log)).toContainEqual(
       expect.objectContaining({ severity: "error", seen: expect.stringContaining("the disk was full") }),
     );
     const again = await startServer({ cfg: null, dataDir, flags });
