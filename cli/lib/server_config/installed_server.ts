@@ -8,7 +8,8 @@ import { readConnectionString } from "../connect/server_addresses.ts";
 import { chooseServers } from "../connect/which_server/target.ts";
 import { findInstalledZooCfg } from "../connect/which_server/installed_config.ts";
 import { wrongUsage } from "../kit/errors.ts";
-import { readNamedFile } from "../kit/files/read_named_file.ts";
+import { describeFileError } from "../kit/files/file_reason.ts";
+import { readConfigBytes } from "../kit/files/read_file.ts";
 
 /**
  * @param onInstalled Called if the choice is the installed zoo.cfg.
@@ -65,7 +66,11 @@ export async function locateByZooCfg<Found>(
   if (/(^|:)\d+$/.test(zooCfg)) {
     throw wrongUsage(`${zooCfg} is not a zoo.cfg. To name servers, write -s ${zooCfg}`);
   }
-  readNamedFile(zooCfg);
+  try {
+    readConfigBytes(zooCfg);
+  } catch (error) {
+    throw wrongUsage(`cannot read ${zooCfg}: ${describeFileError(error)}`);
+  }
   const found = await locate(zooCfg);
   if (found === undefined) throw wrongUsage(`${zooCfg} has no client port: name the server with -s`);
   return found;

@@ -2,7 +2,7 @@
  * Many guides tell operators to write `-D` flags into Apache's zkServer.sh. A Zoon server never reads that
  * script, so the upgrade would lose those settings. This file finds them, without running the script.
  */
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type ConfigEntry, isReadByApache } from "../../../src/config/entries.ts";
@@ -41,7 +41,9 @@ export function checkStartScript(
 /** @returns Each zkServer.sh that may belong to this zoo.cfg, once. */
 function findScripts(zooCfg: string, namedBin: string | undefined): string[] {
   // The directory or the file may be a link, either into the installation or out of it.
-  const confs = [resolve(dirname(zooCfg)), realpathSync(dirname(zooCfg)), dirname(realpathSync(zooCfg))];
+  const confs = statSync(zooCfg).isFile()
+    ? [resolve(dirname(zooCfg)), realpathSync(dirname(zooCfg)), dirname(realpathSync(zooCfg))]
+    : [];
   const bins = namedBin ? [namedBin] : confs.flatMap((conf) => {
     // Apache's scripts also look in PREFIX/etc/zookeeper. Debian's package has no prefix.
     const [, prefix] = /^(.*)\/etc\/zookeeper(?:\/|$)/.exec(conf) ?? [];

@@ -1,5 +1,16 @@
+import { statSync } from "node:fs";
 import { userName } from "../../../../src/io/process/process_info.ts";
 import { readWholeFile } from "../../../../src/io/disk/read_input.ts";
+
+/** The content of each pipe that was read, as in `zoon doctor <(cat zoo.cfg)`. A pipe gives it only once. */
+const pipes = new Map<string, Uint8Array>();
+
+/** Reads a configuration file. Commands do that several times. @throws {Error} */
+export function readConfigBytes(path: string): Uint8Array {
+  return statSync(path).isFile()
+    ? readWholeFile(path)
+    : pipes.getOrInsertComputed(path, () => readWholeFile(path));
+}
 
 /**
  * Reads a file for a configuration.
@@ -8,7 +19,7 @@ import { readWholeFile } from "../../../../src/io/disk/read_input.ts";
  */
 export function readFile(path: string): Uint8Array | undefined {
   try {
-    return readWholeFile(path);
+    return readConfigBytes(path);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;

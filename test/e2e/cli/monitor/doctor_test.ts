@@ -19,7 +19,8 @@ import { failure } from "../../../kit/failure.ts";
 import { startServer } from "../../../kit/processes/server.ts";
 import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
-import { runZoon, startZoon } from "../../../kit/processes/zoon.ts";
+import { runProcess } from "../../../kit/processes/process.ts";
+import { runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
 import { reserve } from "../../../kit/runner/reserve.ts";
 
 reserve("port 2181");
@@ -181,6 +182,28 @@ test("a log of Apache's servers tells of clients that use another protocol", asy
   );
 });
 
+test.each(["-", "/dev/stdin"])(
+  "a log is read from a pipe named %s, and a warning is no all-clear",
+  async (name) => {
+    const input = `WARN  No quorum\n${"INFO  Still looking\n".repeat(10_000)}`;
+    const { code, out } = await runZoon(["doctor", "--log", name], { input });
+    expect(code).toBe(0);
+    expect(out).toMatch(/^note .*: the server logged warnings \(1 line, such as "WARN {2}No quorum"\)\n/);
+    expect((await runZoon(["doctor", "--log", name], { input: "" })).code).toBe(1);
+  },
+);
+
+test("a zoo.cfg may come from a pipe, although commands read it several times", async () => {
+  await using server = await startServer();
+  const env = { CFG: `dataDir=${makeTempPath()}\nclientPort=${server.port}`, ZOON: zoonBinary };
+  for (const command of ["upgrade-check", "status --timeout 30s", "health --timeout 30s"]) {
+    const { code, err } = await runProcess(["sh", "-c", `echo "$CFG" | "$ZOON" ${command} /dev/stdin`], {
+      env,
+    });
+    expect([command, code, err]).toEqual([command, 0, ""]);
+  }
+});
+
 test("the log of a server tells of its slow fsyncs, refused clients and other protocols", async () => {
   const flags = ["--max-client-cnxns", "1", "--set", "fsync.warningthresholdms=0"];
   const server = await startServer({ cfg: null, flags });
@@ -271,7 +294,7 @@ test("nothing is found on a healthy server that answers all four-letter words", 
   expect((await doctor("-s", address)).code).toBe(2);
 });
 
-test("a sickness is found in a log", () => {
+test("a sickness is found in a log", async () => {
   const log = makeTempPath();
   const reasons = [
     "an fsync in /d took 1.2 s",
@@ -279,7 +302,7 @@ test("a sickness is found in a log", () => {
     "nobody reached its quorum port a:1",
   ];
   writeFileSync(log, reasons.map((reason) => `WARN  This server is sick reason="${reason}"\n`).join(""));
-  expect(checkLog(log).map(({ advice }) => advice)).toEqual(
+  expect((await checkLog(log)).map(({ advice }) => advice)).toEqual(
     ["dmesg", "CPU quota", "open that port"].map((words) => expect.stringContaining(words)),
   );
 });
