@@ -1,25 +1,11 @@
 /** Extracts a session's client address, expiry time and watches from the replies to four-letter words. */
-import { saysNotInWhitelist, saysNotServing } from "../../src/admin/refusal_text.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import type { sendFourLetterWord } from "../lib/connect/four_letter_word.ts";
+import { askForList, type ListReply, locateSessions } from "../lib/status/connected_sessions.ts";
 import type { SessionView, Watcher, WatchersReply } from "./messages.ts";
 
 const answerMaxMs = 2_000;
 const watchersMax = 100;
-
-interface Answer {
-  readonly address: ServerAddress;
-  readonly word: string;
-  /** "refused" means that the word is not in the server's whitelist. */
-  readonly kind: "complete" | "refused" | "missing";
-  /** Empty unless the answer is complete. */
-  readonly text: string;
-}
-
-interface Connection {
-  readonly client: string;
-  readonly timeoutMs: number | null;
-}
 
 /** Asks each server for its connections, and the leader for the time of expiry. Never rejects. */
 export async function readSession(
@@ -87,8 +73,8 @@ export async function readWatchers(
 }
 
 /** @returns Which words were refused, and which servers gave no answer; null if all answers are complete. */
-function describeGaps(answers: readonly Answer[]): string | null {
-  const list = (wanted: Answer["kind"], toName: (answer: Answer) => string) =>
+function describeGaps(answers: readonly ListReply[]): string | null {
+  const list = (wanted: ListReply["kind"], toName: (answer: ListReply) => string) =>
     [...new Set(answers.filter(({ kind }) => kind === wanted).map(toName))].join(", ");
   const words = list("refused", ({ word }) => word);
   const servers = list("missing", ({ address }) => formatServer(address));
@@ -103,33 +89,26 @@ function sendWordToAllServers(
   servers: readonly ServerAddress[],
   ask: typeof sendFourLetterWord,
   word: string,
-): Promise<readonly Answer[]> {
+): Promise<readonly ListReply[]> {
   return Promise.all(servers.map((server) => sendWord(server, ask, word)));
 }
 
-async function sendWord(
-  address: ServerAddress,
-  ask: typeof sendFourLetterWord,
-  word: string,
-): Promise<Answer> {
-  const answer = await ask(address, word, answerMaxMs);
-  const text = answer.kind === "text" ? answer.text : "";
-  if (saysNotInWhitelist(text, word)) return { address, word, kind: "refused", text: "" };
-  // Even an empty list ends with a newline. Without one, the connection failed or ended early.
-  return text.endsWith("\n") && !saysNotServing(text)
-    ? { address, word, kind: "complete", text }
-    : { address, word, kind: "missing", text: "" };
+function sendWord(address: ServerAddress, ask: typeof sendFourLetterWord, word: string): Promise<ListReply> {
+  return askForList(address, (...question) => ask(...question, answerMaxMs), word);
 }
 
 /** Only Zoon's servers tell who watches children. Apache's would log `wchl` as a broken request. */
-async function askForChildWatches(address: ServerAddress, ask: typeof sendFourLetterWord): Promise<Answer> {
+async function askForChildWatches(
+  address: ServerAddress,
+  ask: typeof sendFourLetterWord,
+): Promise<ListReply> {
   const srvr = await sendWord(address, ask, "srvr");
   return /^Zookeeper version: .*zoon/.test(srvr.text)
     ? await sendWord(address, ask, "wchl")
     : { ...srvr, text: "" };
 }
 
-function explainMissingClient(connections: readonly Answer[], isUnknown: boolean): string {
+function explainMissingClient(connections: readonly ListReply[], isUnknown: boolean): string {
   if (connections.some(({ kind }) => kind === "refused")) {
     return "add cons to the servers' 4lw.commands.whitelist to see its address";
   }
@@ -137,31 +116,6 @@ function explainMissingClient(connections: readonly Answer[], isUnknown: boolean
   return connections.some(({ kind }) => kind === "missing")
     ? "its client is not connected to a server that answered"
     : "its client is not connected";
-}
-
-/** @returns The connection and the server of each session in the replies to `cons`. */
-function locateSessions(answers: readonly Answer[]): ReadonlyMap<string, Connection & { server: string }> {
-  const places = new Map<string, Connection & { server: string }>();
-  for (const { address, text } of answers) {
-    const server = formatServer(address);
-    for (const [session, connection] of parseConnections(text)) {
-      places.set(session, { ...connection, server });
-    }
-  }
-  return places;
-}
-
-/** @returns Address and session timeout of each client in the reply to `cons`, by session. */
-export function parseConnections(text: string): ReadonlyMap<string, Connection> {
-  const connections = new Map<string, Connection>();
-  for (const line of text.split("\n")) {
-    const [, client] = /^\s*\/(\S+?)\[\d+\]\(/.exec(line) ?? [];
-    const [, session] = /[(,]sid=(0x[\da-f]+)[,)]/.exec(line) ?? [];
-    if (client === undefined || session === undefined) continue;
-    const [, timeout] = /,to=(\d+)/.exec(line) ?? [];
-    connections.set(session, { client, timeoutMs: timeout === undefined ? null : Number(timeout) });
-  }
-  return connections;
 }
 
 /** Every time zone's UTC offset is a multiple of 15 minutes. */

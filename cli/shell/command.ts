@@ -31,7 +31,7 @@ Commands:
   watches    addWatch removewatches printwatches
   access     getAcl setAcl addauth digest whoami
   quotas     setquota listquota delquota
-  ensemble   status ensemble sync config reconfig
+  ensemble   status sessions ensemble sync config reconfig
   shell      cd pwd clear connect close history redo version help quit
 
 Exit code: 0 done, 1 refused or failed, 2 wrong usage, 130 stopped by a signal. 3 means that the reply

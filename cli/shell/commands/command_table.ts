@@ -34,6 +34,7 @@ import {
   getEphemeralsCommand,
   whoAmICommand,
 } from "./session.ts";
+import { sessionsCommand } from "./sessions.ts";
 import { ensembleCommand, statusCommand } from "./status_and_ensemble.ts";
 import { syncCommand } from "./sync.ts";
 import { versionCommand } from "./version.ts";
@@ -85,6 +86,7 @@ export const commandTable: readonly ShellCommand[] = [
   listQuotaCommand,
   delQuotaCommand,
   statusCommand,
+  sessionsCommand,
   ensembleCommand,
   syncCommand,
   configCommand,

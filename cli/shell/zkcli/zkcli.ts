@@ -26,7 +26,7 @@ const notFound = 127;
 const withoutSession = ["connect", "history", "printwatches", "quit", "redo"];
 
 /** Our commands that zkCli mode treats as unknown, in addition to the scripting commands. */
-const notForZkCli = ["cd", "pwd", "clear", "help", "status", "ensemble"];
+const notForZkCli = ["cd", "pwd", "clear", "help", "status", "sessions", "ensemble"];
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 

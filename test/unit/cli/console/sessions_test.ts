@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
 import {
-  parseConnections,
   parseSessionDump,
   parseWatchers,
   readSession,
@@ -8,18 +7,6 @@ import {
 } from "../../../../cli/console/sessions.ts";
 import type { WordAnswer } from "../../../../cli/lib/connect/four_letter_word.ts";
 import { notServing } from "../../../../src/admin/refusal_text.ts";
-
-test("the reply to cons tells the client of a session, and its timeout", () => {
-  const reply =
-    ` /127.0.0.1:5000[1](queued=0,recved=1,sent=1,sid=0x10000a,lop=PING,est=1797645714400,to=30000,lcxid=0x4)
- /[0:0:0:0:0:0:0:1]:5001[1](queued=0,recved=1,sent=1,sid=0x10000ab,lop=GETD)
- /127.0.0.1:5002[0](queued=0,recved=1,sent=0)
-`;
-  expect([...parseConnections(reply)]).toEqual([
-    ["0x10000a", { client: "127.0.0.1:5000", timeoutMs: 30_000 }],
-    ["0x10000ab", { client: "[0:0:0:0:0:0:0:1]:5001", timeoutMs: null }],
-  ]);
-});
 
 describe("the reply to dump tells how long a session lives", () => {
   const reply = (zone: string, hour: string) => `SessionTracker dump:
