@@ -1,5 +1,6 @@
 import { getSicknessRemedy } from "../../../src/admin/sickness_text.ts";
-import { explainWaiting, readStatus, type ServerEvidence } from "./server_evidence.ts";
+import { explainNotAllServing } from "./all_serving.ts";
+import { examineServer, explainWaiting, readStatus, type ServerEvidence } from "./server_evidence.ts";
 import { expandServerNames, readConnectionString } from "../connect/server_addresses.ts";
 import {
   findLeaders,
@@ -22,24 +23,45 @@ import type { ServersAnswer } from "../kit/servers_answer.ts";
  * serves: two of them are a split ensemble.
  *
  * @param voters Their client addresses, if a zoo.cfg lists them.
+ * @param needsAll The answer is good only if every server serves, too.
  * @throws {CliError} If the connection string is not valid.
  */
 export async function askStatus(
   hosts: string,
   timeoutMs: number,
   voters?: readonly string[],
+  needsAll = false,
 ): Promise<ServersAnswer & { readonly nothingListens: boolean; readonly areAllLearners: boolean }> {
   const addresses = await expandServerNames(readConnectionString(hosts).servers);
   const replies = await addLocalRemedy(addresses, await readAllStatuses(addresses, timeoutMs), timeoutMs);
   const servers = await watchMismatchCounts(addresses, replies, timeoutMs);
   const open = await findOpenPorts(addresses, servers, timeoutMs);
+  const gap = needsAll
+    ? explainNotAllServing(servers, await readMembers(addresses, servers, timeoutMs))
+    : null;
+  const verdict = gap === null ? "All servers serve.\n" : `Not all servers serve: ${gap}.\n`;
   return {
-    text: ({ paint, width }) => formatStatus(servers, paint, width, voters) + formatOpenPorts(open ?? []),
-    json: { ...statusToJson(servers), ...(open && { openPorts: open }) },
-    isGood: findLeaders(servers).length === 1,
+    text: ({ paint, width }) =>
+      formatStatus(servers, paint, width, voters) + formatOpenPorts(open ?? []) + (needsAll ? verdict : ""),
+    json: {
+      ...statusToJson(servers),
+      ...(open && { openPorts: open }),
+      ...(needsAll && { allServe: gap === null }),
+    },
+    isGood: findLeaders(servers).length === 1 && gap === null,
     areAllLearners: servers.every(isServingLearner),
     nothingListens: servers.every(({ nothingListens }) => nothingListens),
   };
+}
+
+/** @returns The `server.N` lines of the leader; undefined if there is none, or it does not answer `conf`. */
+async function readMembers(
+  addresses: readonly ServerAddress[],
+  servers: readonly ServerEvidence[],
+  timeoutMs: number,
+): Promise<readonly string[] | undefined> {
+  const leader = addresses.find((_, at) => stateOf(servers[at]) === "leader");
+  return leader && (await examineServer(leader, timeoutMs, ["conf"])).members;
 }
 
 /**

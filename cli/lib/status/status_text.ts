@@ -155,7 +155,12 @@ function countsDisconnectedLearner(leader: ServerEvidence, servers: readonly Ser
     (monitor?.syncedFollowers ?? 0) + (monitor?.syncedObservers ?? 0) > learners;
 }
 
-/** @returns Why there is no leader. In most cases too few servers are running. */
+/** True if the server refuses this client, or the word `srvr`. Such a server runs, and may lead. */
+function hidesItsState({ wrongAnswer, refused }: ServerEvidence): boolean {
+  return wrongAnswer === "closed" || wrongAnswer === "tls" || refused.includes("srvr");
+}
+
+/** @returns Why no leader is seen. In most cases too few servers are running. */
 function explainNoLeader(servers: readonly ServerEvidence[], listed?: readonly string[]): string {
   if (servers.every(isServingLearner)) {
     const role = servers[0].report?.mode === "follower" ? "a follower" : "an observer";
@@ -163,6 +168,15 @@ function explainNoLeader(servers: readonly ServerEvidence[], listed?: readonly s
       ? `${servers[0].server} is ${role}`
       : "These servers all follow a leader";
     return `${state}: name the others with -s to see the leader.`;
+  }
+  // A learner serves only while it has a leader.
+  const learner = servers.find(isServingLearner);
+  if (learner !== undefined) {
+    return `There is a leader, since ${learner.server} serves. That leader gave no answer, or was not named.`;
+  }
+  const refusing = servers.filter(hidesItsState).map(({ server }) => server);
+  if (refusing.length > 0) {
+    return `Cannot tell whether there is a leader: the state of ${refusing.join(" and ")} is not known.`;
   }
   const running = servers.filter(({ problem }) => problem === undefined);
   const nameOthers = "Name the others with -s to see which are missing.";

@@ -16,11 +16,14 @@ in the installed zoo.cfg, or else 127.0.0.1:2181. If it connects by TLS, it also
 each member without a certificate, and names those that answer.
 
 Exit code: 0 exactly one leader or standalone server is serving; 1 otherwise; 2 wrong usage.
+With --all, each named server must serve, too, and so must each member that the leader's mntr or conf
+tells of. Wait for that before you stop the next server.
 
 Examples:
   $ zoon status
   $ zoon status zoo.cfg
   $ zoon status -s zk1:2181,zk2:2181,zk3:2181
+  $ until zoon status --all -s zk1,zk2,zk3; do sleep 1; done
   $ zoon status --json | jq .leader`;
 
 const flagRows = {
@@ -30,6 +33,7 @@ const flagRows = {
     default: "2000",
     about: "timeout for each server, in ms or with a unit such as 5s",
   },
+  all: { about: "exit with 0 only if every server serves" },
   json: { about: "print one JSON object" },
 } satisfies FlagRows;
 

@@ -12,7 +12,7 @@ import { askStatus } from "../../lib/status/status_answer.ts";
 import type { StatusFlags } from "./command.ts";
 
 /** Asks the servers and prints a table. @throws {CliError} The connection string is not valid. */
-export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags): Promise<ExitCode> {
+export async function runStatus({ zooCfg, server, timeout, all, json }: StatusFlags): Promise<ExitCode> {
   const listed = zooCfg === undefined
     ? undefined
     : await locateByZooCfg(zooCfg, server, locateInstalledServers);
@@ -20,6 +20,7 @@ export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags):
     listed?.all ?? server ?? await chooseDefaultServers(),
     timeout,
     listed?.voters,
+    all,
   );
   const exitCode = printAnswer(answer, json === true);
   const isNoneHere = (zooCfg ?? findNamedServers(server)) === undefined && answer.nothingListens;

@@ -212,7 +212,7 @@ function formatUpgradePlan(plan: UpgradePlan): string {
     lines.push(
       order.length === 1
         ? "Replace this server:"
-        : "Replace one at a time; after each, wait until zoon status shows that all serve again:",
+        : "Replace one at a time; after each, wait until zoon status --all succeeds:",
     );
     lines.push(
       ...order.map(({ server, state, version }, at) => `  ${at + 1}. ${server}  ${state}, ${version}`),

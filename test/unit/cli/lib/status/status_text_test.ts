@@ -3,6 +3,7 @@ import type { ServerReport } from "../../../../../cli/lib/status/server_report.t
 import { plain } from "../../../../../cli/lib/kit/text/style.ts";
 import type { ServerEvidence } from "../../../../../cli/lib/status/server_evidence.ts";
 import { formatDuration } from "../../../../../cli/lib/kit/text/quantities.ts";
+import { explainNotAllServing } from "../../../../../cli/lib/status/all_serving.ts";
 import { formatStatus } from "../../../../../cli/lib/status/status_text.ts";
 
 const report: ServerReport = {
@@ -36,7 +37,54 @@ function gone(server: string, problem = "connection refused"): ServerEvidence {
 
 const text = (servers: readonly ServerEvidence[], width = Infinity) => formatStatus(servers, plain, width);
 
+describe("status --all", () => {
+  const [leader, follower] = [serving("a:1", "leader", null), serving("b:1", "follower", null)];
+  const voters = [1, 2, 3].map((id) => `server.${id}=h:1:2:participant`);
+  const withObserver = [...voters, "server.4=h:1:2:observer;2181"];
+  const leading = (figures: Figures) => serving("a:1", "leader", { quorum_size: 3, ...figures });
+
+  test.each<[string, ServerEvidence[], string[]]>([
+    ["only srvr is allowed", [leader, follower, serving("c:1", "observer", null)], []],
+    ["one server is standalone", [serving("a:1", "standalone")], []],
+    ["conf lists only named members", [leader, follower, serving("c:1", "follower")], voters],
+    ["the leader counts the others", [leading({ synced_followers: 2, synced_observers: 1 })], withObserver],
+    [
+      "a named observer follows another server",
+      [leading({ synced_followers: 2 }), serving("d:1", "observer")],
+      withObserver,
+    ],
+  ])("succeeds if %s", (_, servers, members) => expect(explainNotAllServing(servers, members)).toBeNull());
+
+  test.each<[string, ServerEvidence[], string[]]>([
+    ["c:1 is unreachable", [leader, follower, gone("c:1")], []],
+    ["c:1 is looking", [leader, follower, electing("c:1")], []],
+    ["c:1 is read-only", [leader, follower, serving("c:1", "read-only")], []],
+    ["c:1 is unknown", [leader, follower, { server: "c:1", isServing: true, refused: ["srvr"] }], []],
+    ["none of these servers leads", [follower], []],
+    ["more than one of these servers leads", [leader, serving("b:1", "leader")], []],
+    ["a:1 is standalone", [serving("a:1", "standalone"), follower], []],
+    ["only 2 of 3 voters", [leading({ synced_followers: 1 }), follower], []],
+    ["only 2 of 3 voters", [leading({ synced_followers: 2, synced_non_voting_followers: 1 })], []],
+    ["only 2 of 3 voters", [leader, follower], voters],
+    ["only 0 of 1 observer", [leading({ synced_followers: 2 })], withObserver],
+  ])("fails with: %s", (start, servers, members) => {
+    expect(explainNotAllServing(servers, members)).toStartWith(start);
+  });
+});
+
 describe("formatStatus()", () => {
+  test("does not deny a leader that it cannot see", () => {
+    const refusing: ServerEvidence = { ...gone("a:1", "closes connections"), wrongAnswer: "closed" };
+    for (const first of [refusing, gone("a:1")]) {
+      expect(text([first, serving("b:1", "follower"), gone("c:1")])).toContain(
+        "\nThere is a leader, since b:1 serves. That leader gave no answer, or was not named.\n",
+      );
+    }
+    expect(text([refusing, { ...refusing, server: "b:1" }, gone("c:1")])).toEndWith(
+      "\nCannot tell whether there is a leader: the state of a:1 and b:1 is not known.\n",
+    );
+  });
+
   test("is one table with the leader named below", () => {
     const servers = [
       serving("zk1:2181", "follower"),
@@ -79,7 +127,8 @@ describe("formatStatus()", () => {
       "b:1: runs, but is not allowed to report its state: add srvr to its 4lw.commands.whitelist\n",
     );
     expect(shown).toContain("c:1: no such host\n");
-    expect(shown).toEndWith(
+    expect(shown).toEndWith("\nCannot tell whether there is a leader: the state of b:1 is not known.\n");
+    expect(text([electing("a:1"), electing("b:1"), gone("c:1")])).toEndWith(
       "\nNo leader: 2 of 3 servers run. An election needs a quorum of the voters; observers do not count.\n",
     );
   });
