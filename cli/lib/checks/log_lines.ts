@@ -1,4 +1,4 @@
-/** Reads the log of a server, Zoon's or Apache's, as a file or as a program such as `journalctl` prints it. */
+/** Reads the log of a server, Zoon's or Apache's, from a file or from a program such as `journalctl`. */
 import { createReadStream } from "node:fs";
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";

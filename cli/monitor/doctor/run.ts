@@ -33,8 +33,8 @@ export async function runDoctor(flags: DoctorFlags): Promise<number> {
   const { zooCfg, server, log, timeout = answerMsMax, json } = flags;
   const findings = zooCfg === undefined ? [] : await checkFiles(zooCfg, timeout);
   /**
-   * Even as notes, these rule out "Nothing found": warnings in a log, and signs that the servers asked are not
-   * one whole ensemble.
+   * Even as notes, these rule out "Nothing found": warnings in a log, and signs that the servers asked are
+   * not one whole ensemble.
    */
   const doubts = log === undefined ? [] : await checkLog(log);
   if ((zooCfg === undefined && log === undefined) || server !== undefined) {

@@ -68,7 +68,7 @@ function describeSession(id: string, place: SessionPlace | undefined, ownId: str
 
 /** @param forbidden Gets the znodes that may not be read. @returns The oldest znode first. */
 async function findEphemerals(root: string, forbidden: string[], { client, signal }: Shell): Promise<Row[]> {
-  const found: (Row & { readonly czxid: bigint })[] = [];
+  const found: (Row & { readonly czxid: number })[] = [];
   const options = { signal, readsData: true, onError: collectForbidden(forbidden) };
   for await (const batch of walk(client, root, options)) {
     for (const { path, stat } of batch) {
@@ -77,7 +77,7 @@ async function findEphemerals(root: string, forbidden: string[], { client, signa
       }
     }
   }
-  return found.sort((one, other) => Number(one.czxid - other.czxid));
+  return found.sort((one, other) => one.czxid - other.czxid);
 }
 
 const ask: AskWord = (address, word) => sendFourLetterWord(address, word, answerMsMax);

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { expect, test } from "bun:test";
 import { checkLog } from "../../../../../cli/lib/checks/log_checks.ts";
+import { expectFailure } from "../../../../kit/failure.ts";
 import { makeTempPath } from "../../../../kit/processes/temporary.ts";
 
 /** Lines of a log, each with the start of its finding. */
@@ -79,7 +80,5 @@ test("what is no log is no all-clear", async () => {
 });
 
 test("a compressed log that is cut short is refused", async () => {
-  await expect(check(Bun.gzipSync("INFO  Starting\n").slice(0, -9), ".gz")).rejects.toThrow(
-    "cannot read the log",
-  );
+  await expectFailure(check(Bun.gzipSync("INFO  Starting\n").slice(0, -9), ".gz"), "cannot read the log");
 });
