@@ -78,7 +78,7 @@ export const oneRoundTrip: readonly Mutation[] = [
     "rule 7: the answer to a sync names no proposal": ["PacketType.sync, lastProposed", "PacketType.sync, 0"],
   }),
   ...listMutations(requests, "sync-at-a-deposed-leader", {
-    "rule 7: two servers of five answer a sync": [" && this.#learners.isConfirmedBy(progress)", ""],
+    "rule 7: two servers of five answer a sync": [" && this.#learners.check.isConfirmedBy(progress)", ""],
   }),
   ...listMutations(requests, "test/unit/replication/leader_peer_test.ts", {
     "rule 7: a follower without the feature has to wait for the txn": ["progress.takesLeaderAcks && ", ""],
@@ -90,9 +90,9 @@ export const oneRoundTrip: readonly Mutation[] = [
     "rule 9: LEADERACK overtakes the answer to a move": [" || follower.unansweredMoves > 0", ""],
   }),
   ...listMutations(leaderRole, "move-with-two-of-five", {
-    "rule 10: two servers of five resume a session": ["learners!.isConfirmedBy(asker)", "asker"],
+    "rule 10: two servers of five resume a session": ["learners!.check.isConfirmedBy(asker)", "asker"],
   }),
   ...listMutations(leaderRole, "round-trips", {
-    "rule 10: each move waits for a round": ["learners!.isConfirmedBy(asker) ? 0 : ", ""],
+    "rule 10: each move waits for a round": ["learners!.check.isConfirmedBy(asker) ? 0 : ", ""],
   }),
 ];

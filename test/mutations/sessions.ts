@@ -43,8 +43,8 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "the leader drops a renewal while too many session lookups wait",
     file: "src/replication/leader/leader_role.ts",
-    from: "learners.afterNextRound(",
-    to: "learners.whenConfirmed(",
+    from: "learners.check.afterNextRound(",
+    to: "learners.check.whenConfirmed(",
     noticedBy: ["test/unit/replication/leader_peer_test.ts#its own renewals"],
   },
   {

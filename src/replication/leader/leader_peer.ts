@@ -7,6 +7,7 @@ import { noTimeout } from "../../consensus/heartbeat.ts";
 import { LeaderProtocol, type LeaderProtocolEffects } from "../../consensus/leader_protocol.ts";
 import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.ts";
+import type { QuorumCheck } from "../../consensus/quorum_check.ts";
 import { abstains, type Vote } from "../../consensus/vote.ts";
 import { LeaderFeature, LearnerFeature } from "../../protocol/peer_features.ts";
 import { encodeLeaderInfo, PacketType } from "../../protocol/quorum_packet.ts";
@@ -204,7 +205,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     if (this.#options.clock.monotonicMs() <= this.#heartbeatExpiresMs) return;
     this.#heartbeatExpiresMs = Infinity;
     const resume = this.role!.pause();
-    if (!this.whenConfirmed(resume)) resume();
+    if (!this.check.whenConfirmed(resume)) resume();
   }
 
   /** See {@link LeaderProtocol.checkQuorum}. */
@@ -412,20 +413,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners {
     if (!this.hasEnded) this.#protocol.onDurable(zxid);
   }
 
-  isConfirmedBy(asker: LearnerProgress | undefined): boolean {
-    return this.#protocol.check.isConfirmedBy(asker);
-  }
-
-  whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean {
-    return this.#protocol.check.whenConfirmed(answer, asker);
-  }
-
-  afterNextRound(answer: () => void): void {
-    this.#protocol.check.afterNextRound(answer);
-  }
-
-  confirm(): number {
-    return this.#protocol.check.start();
+  get check(): QuorumCheck {
+    return this.#protocol.check;
   }
 
   /**

@@ -314,7 +314,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       }
     };
     if (learners === null || hub.clients.global.get(id)?.closing === false) return answer();
-    const waits = learners.whenConfirmed(() => {
+    const waits = learners.check.whenConfirmed(() => {
       if (!claimant.isClosed) answer();
     });
     if (!waits) claimant.close();
@@ -349,7 +349,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     learners!.confirmAfterPause();
     if (hasTxnInFlight || this.#pauses > 0) return { zxid, round: null };
     this.#sendBatch();
-    return { zxid, round: learners!.isConfirmedBy(asker) ? 0 : learners!.confirm() };
+    return { zxid, round: learners!.check.isConfirmedBy(asker) ? 0 : learners!.check.start() };
   }
 
   /**
@@ -366,7 +366,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       { claimant, request },
       Math.max(this.lastCommitted, learners.highestTold, moveZxid),
       this.lastProposed,
-      learners.confirm(),
+      learners.check.start(),
     );
     this.#answerSyncs();
   }
@@ -379,7 +379,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const { learners } = this.#options;
     const ending = listClosingIds(sessions);
     if (learners === null) done(ending);
-    else learners.afterNextRound(() => done(ending));
+    else learners.check.afterNextRound(() => done(ending));
   }
 
   /**

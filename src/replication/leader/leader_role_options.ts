@@ -1,6 +1,6 @@
 import type { CommitTracker } from "../../consensus/commit_tracker.ts";
 import type { CommittedLog } from "../../consensus/committed_log.ts";
-import type { LearnerProgress } from "../../consensus/learner_progress.ts";
+import type { QuorumCheck } from "../../consensus/quorum_check.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -35,24 +35,8 @@ export interface Learners {
   readonly highestTold: Zxid;
   /** The txns up to `zxid` are durable on the leader. `zxid` is not committed yet. */
   onDurable(zxid: Zxid): void;
-  /** See `QuorumCheck.isConfirmedBy`. */
-  isConfirmedBy(asker: LearnerProgress | undefined): boolean;
-  /**
-   * Runs `answer` once a quorum has confirmed that it still follows this leader. That proves that there was
-   * no newer leader at the time of this call. Never runs `answer` if no quorum confirms.
-   *
-   * @param asker The learner whose request is being answered. If given, the proof may hold only for the time
-   *   at which that learner sent its request.
-   * @returns False if too many answers wait already; then `answer` is dropped.
-   */
-  whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean;
-  /** See `QuorumCheck.afterNextRound`. */
-  afterNextRound(answer: () => void): void;
-  /**
-   * Asks the followers whether they still follow.
-   * @returns The round that `LeaderRole.onConfirmed` reports.
-   */
-  confirm(): number;
+  /** Confirms that a quorum still follows this leader. `LeaderRole.onConfirmed` reports each round. */
+  readonly check: Pick<QuorumCheck, "afterNextRound" | "isConfirmedBy" | "start" | "whenConfirmed">;
   /**
    * If this leader was silent for longer than its heartbeat timeout, pauses the role until a quorum confirms
    * that it still leads.

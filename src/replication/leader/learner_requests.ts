@@ -108,7 +108,7 @@ export class LearnerRequests {
     // Read `isMember` now: the membership may change before the answer is sent.
     const { isMember } = progress;
     if (!isMember) this.#limits.onNonWriteRequest(link);
-    const waits = this.#learners.whenConfirmed(() => {
+    const waits = this.#learners.check.whenConfirmed(() => {
       if (!isMember) this.#limits.onAnswered();
       answer();
     }, asker);
@@ -151,13 +151,13 @@ export class LearnerRequests {
   #onSync({ link, progress }: LearnerLink, { lastProposed, lastCommitted }: LeaderRole): void {
     // This follower can commit txns by itself. So answer at once with the newest proposal, and let the
     // follower wait for that txn.
-    if (progress.takesLeaderAcks && this.#learners.isConfirmedBy(progress)) {
+    if (progress.takesLeaderAcks && this.#learners.check.isConfirmedBy(progress)) {
       return link.send(PacketType.sync, lastProposed, null);
     }
     // Read `isMember` now: the membership may change before the answer is sent.
     const isMember = progress.isMember;
     if (!isMember) this.#limits.onNonWriteRequest(link);
-    this.#syncs.push({ link, isMember }, lastProposed, lastProposed, this.#learners.confirm());
+    this.#syncs.push({ link, isMember }, lastProposed, lastProposed, this.#learners.check.start());
     this.#syncs.answer(lastCommitted, lastCommitted);
   }
 

@@ -188,14 +188,16 @@ export class HubBench {
         committedLog: new CommittedLog(0, 0),
         highestTold: -1,
         onDurable: () => {},
-        isConfirmedBy: () => false,
         confirmAfterPause: () => {},
-        whenConfirmed: () => this.mayWait,
-        afterNextRound: () => {},
-        confirm: () => {
-          const round = this.#confirmRound + 1;
-          if (this.followersAnswer) this.confirm();
-          return round;
+        check: {
+          isConfirmedBy: () => false,
+          whenConfirmed: () => this.mayWait,
+          afterNextRound: () => {},
+          start: () => {
+            const round = this.#confirmRound + 1;
+            if (this.followersAnswer) this.confirm();
+            return round;
+          },
         },
         stepDown: (reason) => {
           throw new Error(reason);

@@ -658,7 +658,7 @@ describe("learners that send more requests than can be committed", () => {
   test("to look up sessions do not make the leader skip one of its own renewals", async () => {
     const { group, leader, hold, release } = await withLearner(3);
     hold();
-    while ((leader.peer as LeaderPeer).whenConfirmed(() => {}));
+    while ((leader.peer as LeaderPeer).check.whenConfirmed(() => {}));
     // A worker matches the answers to its renewals by their order.
     const answered: number[] = [];
     for (const number of [1, 2]) leader.role!.renew([], () => answered.push(number));
