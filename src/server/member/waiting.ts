@@ -45,11 +45,10 @@ export class Waiting {
   #sinceMs = Infinity;
   /** When the present leader was elected; Infinity while there is none. */
   #electedMs = Infinity;
-  /** The lines already logged, so that flapping connections do not repeat them. */
-  readonly #reported = new Set<string>();
+  /** The lines already logged, the newest last, so that flapping connections do not repeat them. */
+  #reported: readonly string[] = [];
   /** The line that applies now, and since when; "" if there is nothing to log. */
   #current = { line: "", sinceMs: 0 };
-  #lastReported = "";
   /** Wall time of the start. Advice uses it to name a new directory, so the name is the same each time. */
   readonly #startMs: number;
   readonly #probes: PortProbes;
@@ -200,13 +199,12 @@ export class Waiting {
     const nowMs = this.#core.world.clock.monotonicMs();
     const line = status === undefined || status.cause === "election" ? "" : status.reason + status.next;
     if (line !== this.#current.line) this.#current = { line, sinceMs: nowMs };
-    if (line === "" || line === this.#lastReported) return;
+    if (line === "" || line === this.#reported.at(-1)) return;
     const { cause, reason, has, next } = status!;
     if (cause === "missing servers" && this.#probes.isFirstProbeRunning) return;
-    const isNew = !this.#reported.has(line) && this.#reported.size < reportedMax;
-    if (isNew) this.#reported.add(line);
-    else if (nowMs - this.#current.sinceMs < timeouts.report.repeatMs) return;
-    this.#lastReported = line;
+    const isNew = !this.#reported.includes(line) && this.#reported.length < reportedMax;
+    if (!isNew && nowMs - this.#current.sinceMs < timeouts.report.repeatMs) return;
+    this.#reported = [...this.#reported.filter((each) => each !== line).slice(-reportedMax), line];
     const isUsual = cause === "missing servers" || cause === "new ensemble" || cause === "not a member";
     const message = cause === "left behind"
       ? "The ensemble has continued without this server"
@@ -217,8 +215,7 @@ export class Waiting {
   /** Ends the wait: this server is now the leader, or has synchronized with the leader. */
   onServing(leader: ServerId): void {
     const { clock, logger } = this.#core.world;
-    this.#reported.clear();
-    this.#lastReported = "";
+    this.#reported = [];
     this.#probes.forget();
     this.#failedJoin = null;
     this.#sinceMs = Infinity;
