@@ -16,6 +16,7 @@ import {
   needsKeepOldFiles,
 } from "../../../src/storage/snapshots/keep_old_files.ts";
 import { findPurgeableFiles } from "../../../src/storage/snapshots/purge.ts";
+import { findLogBytesMax, mayPurgeEarly } from "../../../src/storage/snapshots/volume_space.ts";
 import { collectConfigSources } from "../server_config/config_sources.ts";
 import { checkData } from "./data_checks.ts";
 import { checkCertificates } from "./certificate_checks.ts";
@@ -207,7 +208,13 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
       storage.dataDir,
     );
   }
-  const needed = 2 * snapshots.newestBytes + storage.logPreallocateBytes;
+  // On a small volume the server pads its log less, and removes the oldest of three snapshots in time.
+  const savesSpace = mayPurgeEarly(storage.purge) && !keepsOldFiles(config, storage.purge);
+  const logBytesMax = savesSpace
+    ? ignoreDiskError(() => readNow(nodeDisk, findLogBytesMax(dataDirsOf(config))))
+    : undefined;
+  const needed = (savesSpace && snapshots.count >= 3 ? 1 : 2) * snapshots.newestBytes +
+    Math.min(storage.logPreallocateBytes, logBytesMax ?? Infinity);
   for (const directory of new Set([storage.dataDir, storage.dataLogDir])) {
     for (const path of findOldMovedDirectories(directory)) {
       add(

@@ -45,7 +45,9 @@ test("many snapshots and too little space are reported", () => {
   for (const line of ["autopurge.snapRetainCount=10", "autopurge.snapRetainDays=7"]) {
     expect(examine([line], ofZoon).seen).not.toContain("zoon purge");
   }
-  expect(examine(["preAllocSize=2000000000"]).seen).toContain("left, and the next snapshot and log need");
+  expect(examine(["preAllocSize=2000000000", "autopurge.snapRetainDays=7"]).seen).toContain(
+    "left, and the next snapshot and log need",
+  );
 });
 
 test("old files that are kept for Apache's sake are reported, also before the first start", () => {
@@ -66,6 +68,14 @@ test("a snapshot that takes over a fifth of its volume is reported", () => {
     "a snapshot takes 2.4 KB of a volume of 10 KB. Three snapshots and their logs may fill that volume → " +
       "use a volume of at least 12 KB, or delete znodes",
   );
+});
+
+test("the room that a server makes by itself counts as free", () => {
+  using _ = spyOn(nodeDisk, "volumeOf").mockReturnValue({ bytes: 16_000, freeBytes: 4000 });
+  const files = { "snapshot.1": 3000, "snapshot.2": 3000, "snapshot.3": 3000 };
+  expect(examine([], files).seen).not.toContain("the disk has");
+  expect(examine([], { ...files, "snapshot.3": 3100 }).seen).toContain("snapshot and log need 4.1 KB");
+  expect(examine(["autopurge.snapRetainDays=1"], files).seen).toContain("snapshot and log need 67 MB");
 });
 
 test("a key that Apache takes only as a JVM flag need not be removed", () => {
