@@ -15,7 +15,7 @@ import { findRecipes } from "./find_recipes.ts";
 import type { Failure, PageEvents, SearchLine, WatchersReply, Written, ZnodeDetails } from "./messages.ts";
 import { safeHeaders } from "./page.ts";
 import { formatEvent, type PageStreams } from "./page_streams.ts";
-import { describeRefusalForPage } from "./refusal_text.ts";
+import { describeLogin, describeRefusalForPage } from "./refusal_text.ts";
 import { search } from "./search.ts";
 import { readSession, readWatchers } from "./sessions.ts";
 import { listPathsWithPrefix } from "./path_completion.ts";
@@ -129,6 +129,7 @@ export class ConsoleService {
           signal: request.signal,
           findLogs: () => this.#locateLogs(),
           hasLogs: this.#options.hello.hasHistory,
+          loginAdvice: describeLogin(this.#options),
           readRights: () => session.readRights(),
         };
         if (route === "POST /api/preview") return await preview(context, change);
@@ -170,9 +171,8 @@ export class ConsoleService {
   }
 
   async #readZnode(path: string): Promise<ZnodeDetails> {
-    const { session, user } = this.#options;
-    const { client, lists } = session.getOrOpen();
-    const details = await readDetails(client, path, user, lists.watchZnode(path));
+    const { client, lists } = this.#options.session.getOrOpen();
+    const details = await readDetails(client, path, describeLogin(this.#options), lists.watchZnode(path));
     if (details === null) throw new RequestError(404, `Node does not exist: ${path}`);
     return details;
   }
@@ -222,13 +222,17 @@ export class ConsoleService {
   }
 
   #describeError(error: ZkError): Promise<string> {
-    const { user, session } = this.#options;
-    return describeRefusalForPage(error, user, session.getOrOpen().client);
+    return describeRefusalForPage(
+      error,
+      describeLogin(this.#options),
+      this.#options.session.getOrOpen().client,
+    );
   }
 
   #checkWrite(): void {
     if (this.#options.mayWrite) return;
-    throw new RequestError(403, "This console is read-only. Start it with --write to make changes.");
+    const way = this.#options.command === "server" ? "the server with --console-write" : "it with --write";
+    throw new RequestError(403, `This console is read-only. Start ${way} to make changes.`);
   }
 
   /** @returns The launcher's description of the result. */

@@ -35,6 +35,8 @@ export interface SiteOptions {
   readonly client: ClientOptions;
   /** Why no connection can succeed. The page shows it in place of the client's guess. */
   readonly connectProblem?: string;
+  /** The command that the user has started. Advice may name only flags of that command. */
+  readonly command: "console" | "server" | "ensemble";
   readonly mayWrite: boolean;
   /** The ZooKeeper user who logged in; null if the console asks for no login. */
   readonly user: string | null;

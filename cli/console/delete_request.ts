@@ -63,9 +63,7 @@ export async function runDeleteDry(
         client,
         deletion,
         (path, onDeleted) =>
-          znodes === 1
-            ? client.delete(path, change.version)
-            : deleteSubtree(client, path, { signal, onDeleted }),
+          znodes === 1 ? client.delete(path) : deleteSubtree(client, path, { signal, onDeleted }),
       );
       onDeletion({ ...deletion, restorable: wayBack.restorable, lastZxid: client.lastZxid });
     },

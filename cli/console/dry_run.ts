@@ -13,6 +13,8 @@ export interface WriteContext {
   /** Finds the logs from which deleted znodes come back. */
   findLogs(): Promise<LogSource>;
   readonly hasLogs: boolean;
+  /** How to act as another user, as the end of a sentence. */
+  readonly loginAdvice: string;
   readRights(): Promise<PastRights>;
 }
 

@@ -13,6 +13,8 @@ import {
   recognizeSemaphore,
   semaphoreParts,
 } from "./recipe_layouts.ts";
+import { listMembers, selectMembers } from "./recipe_members.ts";
+import { ifMissing } from "../../src/client/errors.ts";
 import { bracketIpv6 } from "../../src/base/host.ts";
 import { childPath } from "../../src/protocol/path.ts";
 import { WalkTime, walkWithinLimits } from "./search_limits.ts";
@@ -72,9 +74,10 @@ export async function findRecipes(
     const names = [...znode.children?.names() ?? []];
     const isKazoos = znode.path.endsWith(kazooLockSuffix) && !znode.path.endsWith(`/${kazooLockSuffix}`);
     const path = isKazoos ? znode.path.slice(0, -kazooLockSuffix.length) : znode.path;
+    const members = await selectMembers(client, znode.path, znode.children);
     const line = isKazoos
-      ? recognizeKazooSemaphore(path, await listChildren(client, path), names)
-      : recognizeRecipe(names, path) ?? await readSemaphore(client, path, names) ??
+      ? recognizeKazooSemaphore(path, await listMembers(client, path, () => true), members)
+      : recognizeRecipe(members, path) ?? await readSemaphore(client, path, names) ??
         await readService(client, path, znode.children!, probed);
     if (line === null) return;
     if (++found > recipesMax) return time.abort(`the search stopped after ${recipesMax} results`);
@@ -100,7 +103,7 @@ function selectNewest(changes: readonly RecentChange[]): RecentChange[] {
 async function readRecipeView(
   client: ZooKeeper,
   path: string,
-  { kind, members }: RecipeLine,
+  { kind, members, isMixed }: RecipeLine,
 ): Promise<RecipeView> {
   const shown: RecipeMember[] = [];
   let next = 0;
@@ -110,7 +113,7 @@ async function readRecipeView(
     const read = await Promise.all(some.map((member) => readMember(client, path, kind, member)));
     shown.push(...read.filter((each) => each !== null));
   }
-  return { path, kind, members: shown, more: members.length - next };
+  return { path, kind, members: shown, more: members.length - next, isMixed };
 }
 
 /** @returns Null if the znode was deleted meanwhile, or is no instance of the service. */
@@ -129,12 +132,11 @@ async function readMember(
       state: instance?.enabled === false ? "disabled" : state,
       label: (instance ? formatInstanceAddress(instance) : text).slice(0, labelCharacters),
       sinceMs: stat.ctime,
-      session: hex(stat.ephemeralOwner),
+      session: stat.ephemeralOwner === 0n ? null : hex(stat.ephemeralOwner),
     };
   } catch (error) {
-    // The znode was deleted meanwhile, or its data may not be read.
-    if (!(error instanceof ZkError)) throw error;
-    return error.name === "NoNodeError" ? null : { name, state, label: "", sinceMs: 0, session: "0x0" };
+    if (!(error instanceof NoAuthError)) return ifMissing(error);
+    return { name, state, label: null, sinceMs: 0, session: null };
   }
 }
 
@@ -146,17 +148,8 @@ async function readSemaphore(
   const { places, queue } = semaphoreParts;
   // The queue is a container, so the server deletes it while nobody waits.
   if (!names.includes(places)) return null;
-  const lists = await Promise.all([places, queue].map((name) => listChildren(client, childPath(path, name))));
+  const lists = await Promise.all([places, queue].map((name) => listMembers(client, childPath(path, name))));
   return recognizeSemaphore(lists[0], lists[1]);
-}
-
-async function listChildren(client: ZooKeeper, path: string): Promise<readonly string[]> {
-  try {
-    return (await client.getChildren(path)).children;
-  } catch (error) {
-    if (error instanceof ZkError && client.state === "connected") return [];
-    throw error;
-  }
 }
 
 /**

@@ -46,7 +46,7 @@ export function findRefusal({ method, headers }: GuardedRequest, settings: Guard
     return {
       status: 421,
       message: `This console does not answer to the host name ${JSON.stringify(name)}. ` +
-        "Open it at 127.0.0.1, or allow this name with --host-name.",
+        'Open it at 127.0.0.1, or start "zoon console" with this name as --host-name.',
     };
   }
   if (settings.password !== null && !hasPassword(parseBasicAuth(headers), settings.password)) {

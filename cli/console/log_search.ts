@@ -11,6 +11,7 @@ const change = z.object({
   data: z.string().optional(),
   acl: printedAcl.optional(),
   ephemeral: z.boolean().default(false),
+  sessionEnded: z.boolean().optional(),
 });
 
 /** A change of a znode, as `zoon history --json` writes it. */

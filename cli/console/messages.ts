@@ -163,6 +163,8 @@ export interface RecipeView {
   readonly members: readonly RecipeMember[];
   /** Number of further members that are not listed. */
   readonly more: number;
+  /** True if the members have the layouts of libraries that may ignore each other. */
+  readonly isMixed?: boolean;
 }
 
 export type RecipeKind =
@@ -177,12 +179,13 @@ export type RecipeKind =
 
 export interface RecipeMember {
   readonly name: string;
-  /** The data as truncated text: an id or an address. */
-  readonly label: string;
-  readonly state: "holds" | "waits" | "member" | "disabled";
+  /** The data as truncated text: an id or an address. Null if the znode may not be read. */
+  readonly label: string | null;
+  readonly state: "holds" | "may hold" | "waits" | "member" | "disabled";
   /** When the participant joined the queue, in ms since 1970. */
   readonly sinceMs: number;
-  readonly session: string;
+  /** Null if the znode may not be read, or is a static instance of a service. */
+  readonly session: string | null;
 }
 
 /** A recently written znode. */
@@ -216,8 +219,8 @@ export type WriteRequest =
   | { readonly op: "set"; readonly path: string; readonly data: string | null } & ZnodeVersion
   /** Entries such as `digest:user:hash:cdrwa`. */
   | { readonly op: "setAcl"; readonly path: string; readonly acl: readonly string[] } & ZnodeVersion
-  /** Deletes whole subtrees. A single znode is deleted only if it has `version`. */
-  | { readonly op: "deleteAll"; readonly paths: readonly string[]; readonly version?: number }
+  /** Deletes whole subtrees. */
+  | { readonly op: "deleteAll"; readonly paths: readonly string[] }
   /** Copies or moves the whole subtree. */
   | { readonly op: "copy" | "move"; readonly path: string; readonly to: string }
   /** Restores what the last deletion of a subtree removed. */

@@ -34,16 +34,23 @@ export function parseRecipeName(name: string): RecipeName | null {
   return null;
 }
 
+/** True if a recipe's word is only the end of a longer one, as in `block-0000000001`. */
+export function isLookalike(name: string): boolean {
+  return /[a-z](?:lock|lease|latch)-+\d+$/i.test(name);
+}
+
 /** A queue of participants below one znode. */
 export interface RecipeLine {
   readonly kind: RecipeKind;
   /** The participants, in queue order. */
   readonly members: readonly {
     readonly name: string;
-    readonly state: "holds" | "waits" | "member";
+    readonly state: "holds" | "may hold" | "waits" | "member";
     /** The znode that `name` is relative to (default: that of the recipe). */
     readonly parent?: string;
   }[];
+  /** True if kazoo's names stand beside those of other libraries. */
+  readonly isMixed?: boolean;
 }
 
 /**
@@ -83,16 +90,27 @@ export function recognizeRecipe(names: readonly string[], path: string = ""): Re
   const named = members.find((each) => each.kind === "read-write lock")?.kind ?? members[0].kind;
   const kind = named === "lock" ? guessKindFromPath(path) : named;
   members.sort((one, other) => (one.number ?? 0) - (other.number ?? 0));
-  const firstExclusive = members.findIndex(({ isShared }) => !isShared);
+  // A semaphore's capacity is not stored in any znode.
+  if (kind === "group" || kind === "semaphore") {
+    return { kind, members: members.map((member) => ({ ...member, state: "member" })) };
+  }
+  // kazoo ignores the names of other libraries, and some of them ignore kazoo's.
+  const layouts = [...Map.groupBy(members, ({ name }) => /__r?lock__/.test(name)).values()];
+  const [holders, firsts] = [new Set(listHolders(members)), new Set(layouts.flatMap(listHolders))];
   return {
     kind,
-    members: members.map((member, place) => {
-      // A semaphore's capacity is not stored in any znode.
-      if (kind === "group" || kind === "semaphore") return { ...member, state: "member" };
-      const holds = place === 0 || (member.isShared && (firstExclusive < 0 || place < firstExclusive));
-      return { ...member, state: holds ? "holds" : "waits" };
-    }),
+    members: members.map((member) => ({
+      ...member,
+      state: holders.has(member) ? "holds" : firsts.has(member) ? "may hold" : "waits",
+    })),
+    isMixed: layouts.length > 1,
   };
+}
+
+/** @param line In queue order. */
+function listHolders(line: readonly RecipeName[]): readonly RecipeName[] {
+  const firstExclusive = line.findIndex(({ isShared }) => !isShared);
+  return firstExclusive < 0 ? line : line.slice(0, Math.max(1, firstExclusive));
 }
 
 /** kazoo keeps the waiters of a semaphore in a lock beside it, whose path has this suffix. */

@@ -64,6 +64,7 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
     servers: await expandServerNames(target.servers),
     client,
     connectProblem: lacksTls ? `${hosts} ${tlsIsMissing}` : undefined,
+    command: flags.socket === undefined ? "console" : flags.words === undefined ? "ensemble" : "server",
     mayWrite: flags.write === true,
     user: null,
     ensembleDir,

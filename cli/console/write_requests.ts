@@ -61,7 +61,7 @@ export const writeRequest = z.discriminatedUnion("op", [
     czxid,
     version,
   }),
-  z.object({ op: z.literal("deleteAll"), paths, version: version.optional() }),
+  z.object({ op: z.literal("deleteAll"), paths }),
   z.object({ op: z.enum(["copy", "move"]), path, to: path }),
   z.object({ op: z.literal("undelete"), path }),
   z.object({
@@ -134,7 +134,7 @@ async function runDry(context: WriteContext, change: Write): Promise<DryRun> {
       };
     case "setAcl": {
       const allows = await context.readRights();
-      const acl = readAcl(change, oldAcl, allows);
+      const acl = readAcl(change, oldAcl, allows, context.loginAdvice);
       const warnings = [describeWrongId(acl) ?? [], describeLostAccess(acl, allows)].flat();
       return { znodes: 1, warnings, apply: () => client.setAcl(change.path, acl, change.version) };
     }
@@ -175,7 +175,12 @@ async function checkVersion(
 }
 
 /** @throws {CliError} If the server would refuse the ACL, or only the super user could correct it. */
-function readAcl(change: Write<"setAcl">, oldAcl: readonly Acl[], allows: PastRights): Acl[] {
+function readAcl(
+  change: Write<"setAcl">,
+  oldAcl: readonly Acl[],
+  allows: PastRights,
+  loginAdvice: string,
+): Acl[] {
   const complaints: string[] = [];
   const acl = change.acl.flatMap((text) => parseAclEntry(text, complaints) ?? []);
   const shown = oldAcl.map((entry) => hasHiddenHash([entry]) ? { ...entry, perms: 0 } : entry);
@@ -192,7 +197,7 @@ function readAcl(change: Write<"setAcl">, oldAcl: readonly Acl[], allows: PastRi
     complaints.push(blankAtEdgeProblem);
   }
   if (acl.some((entry) => isAuthEntry(entry) && !allows([{ ...entry, perms: Perms.all }], Perms.all, true))) {
-    complaints.push("An auth entry needs a login: start the console with --auth digest:user:password");
+    complaints.push(`An auth entry needs a login: ${loginAdvice}`);
   }
   if (complaints.length > 0) throw failure(complaints.join("; "));
   refuseLockout(acl);

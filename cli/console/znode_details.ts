@@ -20,18 +20,20 @@ export async function readKind(
 }
 
 /**
- * @param user Who has logged in; null if there is no login.
+ * @param loginAdvice For a znode that may not be read.
  * @param watched The reply to an `exists` of the znode that was sent just now.
  * @returns Null if there is no such znode.
  */
 export async function readDetails(
   client: ZooKeeper,
   path: string,
-  user: string | null,
+  loginAdvice: string,
   watched: Promise<Stat | null>,
 ): Promise<ZnodeDetails | null> {
   const problemOf = async (error: unknown): Promise<{ readonly problem: string }> => {
-    if (error instanceof ZkError) return { problem: await describeRefusalForPage(error, user, client) };
+    if (error instanceof ZkError) {
+      return { problem: await describeRefusalForPage(error, loginAdvice, client) };
+    }
     throw error;
   };
   const aclReply = client.getAcl(path);

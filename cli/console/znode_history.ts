@@ -8,11 +8,10 @@
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
 import { ifMissing } from "../../src/client/errors.ts";
-import { nodeName, parentPath } from "../../src/protocol/path.ts";
+import { parentPath } from "../../src/protocol/path.ts";
 import { type LoggedChange, searchLogs } from "./log_search.ts";
 import type { DeletedReply, DeletedZnode, HistoryEntry, HistoryReply } from "./messages.ts";
 import type { PastRights } from "./past_rights.ts";
-import { parseRecipeName } from "./recipe_layouts.ts";
 
 const changesMax = 100;
 const deletedMax = 200;
@@ -92,8 +91,8 @@ async function checkReadPermission(client: ZooKeeper, path: string): Promise<boo
 }
 
 /**
- * Finds deleted znodes below a path. Ephemeral znodes and those of locks are left out, because programs
- * delete them in normal use.
+ * Finds deleted znodes below a path. Ephemeral znodes are left out, because programs delete them in
+ * normal use.
  *
  * @throws {ZkError} The path may not be read.
  */
@@ -112,10 +111,7 @@ export async function listDeletedZnodes(
     if (own === path) return;
     deleted.delete(own);
     if (change.ephemeral) ephemeral.add(own);
-    if (
-      change.kind !== "delete" || ephemeral.delete(own) || !isVisible ||
-      parseRecipeName(nodeName(own)) !== null
-    ) return;
+    if (change.kind !== "delete" || ephemeral.delete(own) || change.sessionEnded || !isVisible) return;
     deleted.set(own, { path: own, atMs: Date.parse(change.time), below: 0 });
   });
   for (const hidden of await names.findHiddenPaths(client, deleted.keys())) deleted.delete(hidden);

@@ -16,6 +16,8 @@ export interface DataShape {
 /** The possible views of some data, best first. */
 export interface ReadableData {
   readonly views: readonly DataShape[];
+  /** The unpacked data as it is; null unless it is readable text. */
+  readonly text: string | null;
   /** How the data was compressed; null if it was not. */
   readonly packing: string | null;
   /** Bytes after unpacking. */
@@ -41,16 +43,20 @@ export function isReadable(text: string): boolean {
   return !/[\0-\x08\x0e-\x1a\x1c-\x1f]/.test(text);
 }
 
-/** @returns Both versions in the most readable form in which they differ. */
+/** @returns Both versions in the most readable form that hides none of their differences. */
 export async function formatForDiff(
   before: Uint8Array<ArrayBuffer>,
   after: Uint8Array<ArrayBuffer>,
 ): Promise<readonly [string, string]> {
   const both = await Promise.all([before, after].map(buildDataViews));
   const isRepacked = both[0].packing !== both[1].packing;
-  const format = ({ views, bytes, packing }: ReadableData, form: DataForm) => {
-    const text = bytes === 0 ? "" : views.find((view) => view.form === form)?.text;
-    if (text === undefined) return undefined;
+  const [oldText, newText] = both.map(({ text }) => text ?? "");
+  const hasMixedEnds = new Set(`${oldText} ${newText}`.match(/\r?\n/g)).size > 1;
+  const showsJson = oldText === "" || newText === "" || hasSameJsonSpelling(oldText, newText);
+  const format = ({ views, text: exact, bytes, packing }: ReadableData, form: DataForm) => {
+    let text = bytes === 0 ? "" : views.find((view) => view.form === form)?.text;
+    if (text === undefined || (form === "json" && !showsJson)) return undefined;
+    if (form === "text" && hasMixedEnds) text = escapeInvisibleKeepingLines(exact!.replaceAll("\r", "\\x0d"));
     const head = isRepacked && packing !== null ? `(compressed with ${packing})\n` : "";
     // Any four or eight bytes can be read as a number, so the bytes are shown, too.
     return head + text + (form === "number" && bytes > 0 ? `\n${views.at(-1)!.text}` : "");
@@ -62,6 +68,15 @@ export async function formatForDiff(
     );
   const isSame = isSameBytes(before, after);
   return pairs.find(([old, now]) => isSame || old !== now) ?? formatDifferingRows(before, after);
+}
+
+/** The JSON view replaces the blanks between tokens, and needless escapes. True if that hides no change. */
+function hasSameJsonSpelling(...texts: [string, string]): boolean {
+  const [old, now] = texts.map((text) => {
+    const layout = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+/g, "");
+    return `${/\s/.test(layout) ? layout : ""} ${text.match(/\\(?:u.{4}|\/)/g)}`;
+  });
+  return old === now;
 }
 
 /** @returns The rows of two hex dumps that differ. Past the limit, the bytes that differ are counted. */
@@ -95,7 +110,7 @@ export async function buildDataViews(packed: Uint8Array<ArrayBuffer>): Promise<R
   const number = isText ? null : formatNumberView(bytes);
   if (number !== null) views.push({ form: "number", text: number });
   views.push({ form: "hex", text: formatHexView(bytes) });
-  return { views, packing, bytes: bytes.length, isCut };
+  return { views, text: isText ? text : null, packing, bytes: bytes.length, isCut };
 }
 
 /** @returns Indented JSON, with dates beside timestamps; null unless it is an object or array. */

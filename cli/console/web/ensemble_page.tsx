@@ -54,7 +54,7 @@ export function EnsemblePage({ ensemble, abilities: { isLocal, mayWrite } }: {
       <ServerTable servers={servers} span={span} control={isLocal && mayWrite ? control : null} />
       {isLocal && !mayWrite && (
         <p class="quiet">
-          To kill, pause and cut off these servers from here, start the console with <code>--write</code>.
+          To kill, pause and cut off these servers from the browser, run <code>zoon console --write</code>.
         </p>
       )}
       {servers.some((server) => isServing(server) && server.uptimeMs === null) && (

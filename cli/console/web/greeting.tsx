@@ -109,7 +109,7 @@ function Waiting({ recipe: { path, members, more } }: { readonly recipe: RecipeV
       <small>
         {formatCount(waiting.length + more, "client")}
         {since > 0 && `, for up to ${formatDuration(Date.now() - since)}`}
-        {holder !== undefined && holder.label !== "" && `; holder: ${escapeInvisible(holder.label)}`}
+        {holder?.label && `; holder: ${escapeInvisible(holder.label)}`}
       </small>
     </li>
   );

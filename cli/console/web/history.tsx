@@ -16,10 +16,12 @@ const kindNames: Readonly<Record<HistoryEntry["kind"], string>> = {
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
-export function History({ path, isOpen = false, writes = 0, onPutBack }: {
+export function History({ path, isOpen = false, version, writes = 0, onPutBack }: {
   readonly path: string;
   /** True to search the logs immediately, without a click. */
   readonly isOpen?: boolean;
+  /** The version of the znode's current data; absent if the znode does not exist. */
+  readonly version?: number;
   /** Incremented when the user has changed the znode. A list that is shown is then read again. */
   readonly writes?: number;
   /** Called to restore an old version; null if the page is read-only. */
@@ -34,8 +36,9 @@ export function History({ path, isOpen = false, writes = 0, onPutBack }: {
     if (isOpen || reply !== null) void ask();
   }, [writes]);
   const changes = reply?.changes ?? [];
-  /** Index of the change that produced the znode's current data; -1 if there is none. */
-  const present = isOpen ? -1 : changes.findIndex(({ kind }) => kind !== "setACL");
+  const newest = changes.findIndex(({ kind }) => kind !== "setACL");
+  /** Index of the change that produced the znode's current data; -1 if the list lacks it. */
+  const present = changes[newest]?.version === version ? newest : -1;
   return (
     <section aria-label="History">
       <div class="bar">
@@ -99,7 +102,11 @@ function Entry({ entry: { session, kind, data, isNull }, before, onPutBack }: {
   return (
     <div class="version">
       <p>
-        By session <Session key={session} id={session} />
+        {/^0x0+$/.test(session) ? "By the server" : (
+          <>
+            By session <Session key={session} id={session} />
+          </>
+        )}
       </p>
       {data === null
         ? (

@@ -5,7 +5,7 @@ const keys: readonly (readonly [keys: string, does: string])[] = [
   ["→ ←", "expand or collapse the znode, or go to its parent"],
   ["Enter", "expand or collapse the znode"],
   ["a letter, or more", "go to the next name that starts with these letters"],
-  ["Space", "mark the znode (needs --write)"],
+  ["Space", "mark the znode (if the console may write)"],
   ["/", "go to the search field"],
   ["Ctrl+Enter", "in a form: preview the change, then apply it"],
   ["Esc", "go back one step"],

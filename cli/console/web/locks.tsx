@@ -78,7 +78,7 @@ function Empty({ isComplete, isCurrent }: { readonly isComplete: boolean; readon
   );
 }
 
-function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: RecipeView }) {
+function Recipe({ recipe: { path, kind, members, more, isMixed } }: { readonly recipe: RecipeView }) {
   return (
     <section class="card" aria-label={path}>
       <h2>
@@ -87,18 +87,28 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
         </a>
         <span class="tag">{kind}</span>
       </h2>
+      {isMixed && (
+        <p class="notice">
+          The layouts of kazoo and of another library are mixed. kazoo ignores the other layout, so both may
+          hold it.
+        </p>
+      )}
       <ol class="plain">
         {members.map((member) => (
           <li key={member.name}>
             <span class={`state ${chooseMemberTone(member)}`}>{describeMemberState(kind, member)}</span>{" "}
             <bdi title={member.name}>
-              {escapeInvisible(member.label) || <span class="quiet">no name</span>}
+              {escapeInvisible(member.label ?? "") || (
+                <span class="quiet">{member.label === null ? "no permission to read it" : "no name"}</span>
+              )}
             </bdi>{" "}
             {member.sinceMs > 0 && <small>joined {formatTimeAgo(member.sinceMs)}</small>}
             <br />
-            <small>
-              session <Session key={member.session} id={member.session} />
-            </small>
+            {member.session !== null && (
+              <small>
+                session <Session key={member.session} id={member.session} />
+              </small>
+            )}
           </li>
         ))}
       </ol>
@@ -108,10 +118,11 @@ function Recipe({ recipe: { path, kind, members, more } }: { readonly recipe: Re
 }
 
 function chooseMemberTone({ state }: RecipeMember): string {
-  return state === "waits" || state === "disabled" ? "warn" : state === "holds" ? "lead" : "good";
+  return state === "waits" || state === "disabled" ? "warn" : state === "member" ? "good" : "lead";
 }
 
 function describeMemberState(kind: RecipeKind, { state }: RecipeMember): string {
   if (state === "holds") return kind === "election" ? "leader" : "holder";
+  if (state === "may hold" && kind === "election") return "may lead";
   return kind === "service" && state === "member" ? "up" : state;
 }

@@ -127,7 +127,8 @@ function App() {
             onClick={() => {
               // Log out only when the page unloads: if something was typed, the browser first asks the user.
               addEventListener("pagehide", logOut, { once: true });
-              location.reload();
+              // The next user must not get this one's place in the tree.
+              location.replace(location.pathname);
             }}
           >
             Log out

@@ -5,7 +5,7 @@
  * they are.
  */
 const hidden = /[\0-\x1f\x7f-\x9f\u00ad\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
-const hiddenInText = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff]/g;
+const hiddenInText = /[\0-\x08\x0b-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
 
 function escapeCharacter(character: string): string {
   const code = character.charCodeAt(0);
@@ -19,7 +19,7 @@ export function escapeInvisible(text: string): string {
   return text.replace(hidden, escapeCharacter);
 }
 
-/** Like {@link escapeInvisible}, but keeps tabs and line breaks. */
+/** Like {@link escapeInvisible}, but keeps tabs, LF and CRLF. */
 export function escapeInvisibleKeepingLines(text: string): string {
   return text.replace(/\r\n/g, "\n").replace(hiddenInText, escapeCharacter);
 }

@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { EnsembleView } from "../ensemble_messages.ts";
 import type { Written } from "../messages.ts";
 import { ChangeForm } from "./changes/change_form.tsx";
@@ -32,9 +32,6 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
   const [isDeleting, setIsDeleting] = useState(false);
   /** The last write that can be undone, or has failed or lost something; null once it is dismissed. */
   const [written, setWritten] = useState<Written | null>(null);
-  /** The znode whose unsaved edits are to be opened. After a new login, that is the selected one. */
-  const [resumed, setResumed] = useState<string | null>(path);
-  useEffect(() => setResumed((each) => each === path ? each : null), [path]);
   const onWritten = (next: Written) => {
     if (next.problem || next.losses?.length || (next.deletion && abilities.hasHistory)) setWritten(next);
   };
@@ -47,10 +44,6 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
   };
   // The tree may no longer lead to a draft: its znode can be deleted.
   const drafts = new Set(listDrafts().map((draft) => draft.path).filter((each) => each !== path));
-  const clear = () => {
-    setMarked(nothing);
-    setIsDeleting(false);
-  };
   return (
     <div class="split" hidden={!isShown}>
       <section class="side" aria-label="Tree">
@@ -66,9 +59,8 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
         </div>
         {drafts.size > 0 && (
           <p class="marked drafts">
-            Unsaved edits:{" "}
-            {[...drafts].map((each) => (
-              <a key={each} href={toHref(each)} onClick={() => setResumed(each)}>
+            Unsaved edits: {[...drafts].map((each) => (
+              <a key={each} href={toHref(each)}>
                 <Path path={each} />
               </a>
             ))}
@@ -80,7 +72,7 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
             <button type="button" onClick={() => setIsDeleting(true)}>
               Delete …
             </button>
-            <button type="button" onClick={clear}>Clear</button>
+            <button type="button" onClick={() => setMarked(nothing)}>Clear</button>
           </p>
         )}
       </section>
@@ -90,8 +82,11 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
             <ChangeForm
               change={{ op: "deleteAll", paths: [...marked] }}
               now={null}
-              onDone={clear}
-              onWritten={onWritten}
+              onDone={() => setIsDeleting(false)}
+              onWritten={(next) => {
+                if (next.deletion !== undefined) marks.remove([...marked]);
+                onWritten(next);
+              }}
               onRefused={() => {}}
             />
           </article>
@@ -100,7 +95,6 @@ export function TreePage({ path, isShown, abilities, treeChanges, znodeChange, r
           <ZnodePanel
             key={path}
             path={path}
-            opensDraft={resumed === path}
             onWritten={onWritten}
             abilities={abilities}
             changes={returns + (znodeChange.path === path ? znodeChange.count : 0)}

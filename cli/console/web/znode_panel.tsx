@@ -32,10 +32,8 @@ interface Shown {
 export type Abilities = Pick<PageEvents["hello"], "mayWrite" | "hasHistory" | "isLocal">;
 
 export function ZnodePanel(
-  { path, opensDraft, abilities: { mayWrite, hasHistory }, changes, onWritten, children }: {
+  { path, abilities: { mayWrite, hasHistory }, changes, onWritten, children }: {
     readonly path: string;
-    /** True to open the forms that have unsaved edits. */
-    readonly opensDraft: boolean;
     readonly abilities: Abilities;
     /** Incremented when the znode changes. */
     readonly changes: number;
@@ -75,13 +73,13 @@ export function ZnodePanel(
       clearTimeout(timer);
     };
   }, [path, changes, reads]);
-  // Without the znode there are no buttons that open a draft.
-  const needsDraft = problem !== null || (opensDraft && shown !== null);
+  // Unsaved edits are never hidden.
+  const isLoaded = problem !== null || shown !== null;
   useEffect(() => {
-    if (!needsDraft || change !== null) return;
+    if (!isLoaded || change !== null) return;
     // An effect runs late, so a click may have opened a form meanwhile.
     setChange((open) => open ?? listDrafts().find((draft) => draft.path === path)?.change ?? null);
-  }, [needsDraft, change]);
+  }, [isLoaded, change]);
 
   const form = change !== null && (
     <ChangeForm
@@ -152,6 +150,7 @@ export function ZnodePanel(
         <History
           key={details.stat.czxid}
           path={path}
+          version={details.stat.version}
           writes={writes}
           onPutBack={mayWrite ? (data) => setChange({ op: "putBack", path, data }) : null}
         />

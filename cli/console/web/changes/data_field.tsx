@@ -7,7 +7,7 @@ import { isSameBytes } from "../../../../src/base/bytes.ts";
 import { decodeUtf8, isReadable } from "../data_view.ts";
 import { pack, unpack } from "../gzip.ts";
 import { indentJson } from "../indent_json.ts";
-import { useDraft } from "./drafts.ts";
+import { isOpenedInPassing, useDraft } from "./drafts.ts";
 import { formatCounter, formatHex, parseCounter, parseHex } from "./hex_text.ts";
 import { fromFieldText, toFieldText } from "./field_text.ts";
 
@@ -43,6 +43,7 @@ export function DataField({ form: owner, before, onChange }: {
   const [problem, setProblem] = useState("");
   const field = useRef<HTMLTextAreaElement>(null);
   useEffect(() => {
+    if (isOpenedInPassing(owner)) return;
     // The field appears a moment after the form. Another field of the form may have the focus by then.
     const [form, active] = [field.current?.form, document.activeElement];
     if (form === active || form?.contains(active) === false) field.current?.focus();

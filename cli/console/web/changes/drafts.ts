@@ -29,6 +29,11 @@ export function hasUnsavedInput(form: string): boolean {
   return drafts.has(form);
 }
 
+/** True if a form has opened because the user walks through the tree. The keys then stay with the tree. */
+export function isOpenedInPassing(form: string): boolean {
+  return drafts.has(form) && Boolean(document.activeElement?.closest(".tree"));
+}
+
 export function getDraft<T>(form: string, field: string): T | undefined {
   return drafts.get(form)?.[field] as T | undefined;
 }

@@ -6,7 +6,7 @@ import { post } from "../api.ts";
 import { goTo } from "../route.ts";
 import { Waiting } from "../waiting.tsx";
 import type { Change, FormProps, ReadyChange } from "./change.ts";
-import { forgetDrafts, hasUnsavedInput } from "./drafts.ts";
+import { forgetDrafts, hasUnsavedInput, isOpenedInPassing } from "./drafts.ts";
 import { sendWrite } from "./send_write.ts";
 
 export function Steps(
@@ -67,6 +67,7 @@ export function Steps(
   const [focusBefore] = useState(document.activeElement as HTMLElement | null);
   useEffect(() => () => focusBefore?.focus({ preventScroll: true }), []);
   useLayoutEffect(() => {
+    if (!isReview && !isLeaving && isOpenedInPassing(owner)) return;
     const wanted = isReview || isLeaving ? "button.main:enabled" : "input, textarea";
     (form.current?.querySelector<HTMLElement>(wanted) ?? form.current)?.focus();
     form.current?.scrollIntoView({ block: "nearest" });

@@ -10,12 +10,12 @@ import { formatCount } from "../../../lib/kit/text/quantities.ts";
 
 const listed = 12;
 
-export function DeleteForm({ change: { paths }, now, ...events }: FormProps<"deleteAll">) {
+export function DeleteForm({ change: { paths }, ...events }: FormProps<"deleteAll">) {
   return (
     <Steps
       title="Delete"
       ready={{
-        request: { op: "deleteAll", paths, version: now?.version },
+        request: { op: "deleteAll", paths },
         verb: ({ znodes }) => znodes === 1 ? "Delete" : `Delete ${formatInteger(znodes)} znodes`,
         isDangerous: true,
         then: parentPath(paths[0]),

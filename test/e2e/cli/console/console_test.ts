@@ -159,9 +159,8 @@ describe("over HTTP", () => {
     });
     expect(late.status).toBe(409);
     expect(late.body.problem).toContain("Nothing was written");
-    expect((await page.confirm({ op: "deleteAll", paths: ["/edit"], version: 0 })).status).toBe(409);
     expect((await latest("/edit")).text).toBe("by somebody else");
-    expect((await page.confirm({ op: "deleteAll", paths: ["/edit"], version: 1 })).status).toBe(200);
+    expect((await page.confirm({ op: "deleteAll", paths: ["/edit"] })).status).toBe(200);
     expect(await isThere("/edit")).toBe(false);
     await page.run.stop();
   });

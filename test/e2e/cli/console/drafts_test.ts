@@ -19,7 +19,6 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await fixture.zk.delete("/kd");
     await fixture.zk.create("/kd", "secret", { acl: [{ scheme: "auth", id: "", perms: 31 }] });
     await page.show("/kd");
-    await page.browser.click("ACL");
     await page.browser.untilText("This is the ACL of the new znode");
     await page.clickOn(".acl label:nth-child(1) input");
     await page.preview();
@@ -159,6 +158,78 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await page.browser.until(`document.querySelector("textarea")?.value === "mine"`);
   });
 
+  test("a return through the tree opens unsaved edits, and leaves the keys to the tree", async () => {
+    await plant("/back");
+    await using page = await open("/back");
+    await page.browser.click("Edit");
+    await page.fill("textarea", "mine");
+    await page.show("/");
+    await page.browser.evaluate(`document.querySelector(".tree").focus()`);
+    await page.browser.click("back");
+    await page.browser.until(`document.querySelector("textarea")?.value === "mine"`);
+    expect(await page.browser.evaluate<boolean>(`document.activeElement.matches(".tree")`)).toBe(true);
+  });
+
+  test("Esc in the preview of a delete keeps the marks", async () => {
+    await plant("/esc");
+    await using page = await open("/");
+    await page.clickOn(`[aria-label="Mark esc"]`);
+    await page.browser.click("Delete …");
+    await page.browser.untilText("It has no children");
+    await page.browser.until(`document.activeElement.closest("form.change")`);
+    await page.browser.press("Escape");
+    await page.browser.until(`!document.querySelector("form.change")`);
+    expect(await page.read(".side")).toContain("1 marked");
+  });
+
+  test("a leaf is deleted although it is set just before the write", async () => {
+    await plant("/beat");
+    await using page = await open("/beat");
+    await page.browser.click("Delete");
+    await page.browser.untilText("It has no children");
+    await page.browser.evaluate(`{
+      const send = fetch;
+      window.fetch = async (url, init) => {
+        if (url === "/api/write") await new Promise((resume) => window.resume = resume);
+        return await send(url, init);
+      };
+    }`);
+    await page.submit();
+    await page.browser.until("window.resume");
+    await fixture.zk.setData("/beat", "again");
+    await page.browser.evaluate("resume()");
+    await page.browser.untilText("Put back");
+    expect(await has("/beat")).toBe(false);
+  });
+
+  test("a version that is overwritten while the history is open can be put back", async () => {
+    await fixture.zk.create("/told", "first");
+    await using page = await open("/told");
+    await page.browser.click("Search the logs");
+    await page.browser.untilText("By session");
+    expect(await page.read(".version")).not.toContain("Put this version back");
+    await fixture.zk.setData("/told", "second");
+    await page.browser.click("Put this version back …");
+    await page.confirm();
+    expect((await fixture.zk.getData("/told")).text).toBe("first");
+  });
+
+  test("an undone delete of a line brings back its own line end", async () => {
+    await fixture.zk.create("/ends", "a=1\r\nb=2\nc=3\r\n");
+    await using page = await open("/ends");
+    await page.browser.click("Edit");
+    await page.browser.until(`document.activeElement.matches("textarea")`);
+    await page.browser.evaluate(`document.activeElement.setSelectionRange(12, 12)`);
+    await page.browser.type("d");
+    await page.browser.evaluate(
+      `document.activeElement.setSelectionRange(4, 8), document.execCommand("delete")`,
+    );
+    await page.browser.evaluate(`document.execCommand("undo")`);
+    await page.preview();
+    await page.confirm();
+    expect((await fixture.zk.getData("/ends")).text).toBe("a=1\r\nb=2\nc=3\r\nd");
+  });
+
   test("nothing on the page outlives its user, who gets the drafts back", async () => {
     await plant("/gate", "/vault");
     await fixture.zk.setData("/vault", "TREASURE");
@@ -202,5 +273,8 @@ describe.skipIf(chromium === null)("in a browser", () => {
     await page.browser.click("vault");
     await page.browser.untilText("No permission");
     expect(await readPage()).not.toMatch(/TREASURE|Unsaved/);
+    await page.browser.click("Log out");
+    await page.browser.until(`document.querySelector("form.login")`);
+    expect(await page.browser.evaluate<string>("location.hash")).toBe("");
   });
 });

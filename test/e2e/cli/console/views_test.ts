@@ -9,7 +9,7 @@ import { openPage, useServer } from "./open_page.ts";
 
 describe.skipIf(chromium === null)("in a browser", () => {
   const fixture = useServer();
-  const { plant, open } = fixture;
+  const { open } = fixture;
 
   test('"Add line breaks" changes only blanks', async () => {
     const json = '{"timeout":30.0,"shards":{"10":"a","2":"b"},"ratio":0.12345678901234567890}';
@@ -62,7 +62,7 @@ describe.skipIf(chromium === null)("in a browser", () => {
   });
 
   test("a card says when a holder joined, and which instance is disabled", async () => {
-    await plant("/locks/job/lock-0000000001");
+    await fixture.zk.create("/locks/job/lock-0000000001", "", { mode: "ephemeral", parents: true });
     await new Services(fixture.zk, "/services").register({
       name: "api",
       address: "fd00::7",
@@ -127,12 +127,14 @@ describe.skipIf(chromium === null)("in a browser", () => {
   test("cards show their age during an outage, and follow the servers after it", async () => {
     await using server = await startServer();
     await using zk = await connect(server.address);
-    await zk.create("/locks/job/lock-0000000001", "first", { parents: true });
+    await zk.create("/locks/job/lock-0000000001", "first", { mode: "ephemeral", parents: true });
     using proxy = await startProxy(server.address);
     await using page = await openPage(["-s", proxy.address], "locks");
     await page.browser.untilText("holder first");
     proxy.pause();
-    await zk.multi().delete("/locks/job/lock-0000000001").create("/locks/job/lock-0000000002", "second")
+    await zk.multi().delete("/locks/job/lock-0000000001").create("/locks/job/lock-0000000002", "second", {
+      mode: "ephemeral",
+    })
       .commit();
     await page.browser.untilText("This is the state of");
     proxy.resume();

@@ -88,6 +88,17 @@ describe("a diff", () => {
     expect(old).not.toBe(now);
   });
 
+  test.each([
+    ["a\r\nb\nc", "a\r\nb\r\nC", ["a\\x0d\nb\nc", "a\\x0d\nb\\x0d\nC"]],
+    ["a", "A\r", ["a", "A\\x0d"]],
+    ["a\r\nb", "a\r\nB", ["a\nb", "a\nB"]],
+    ["[1,\n2]", "[1,\r\n3]", ["[1,\n2]", "[1,\\x0d\n3]"]],
+    ["[1,2]", "[1, 3]", ["[1,2]", "[1, 3]"]],
+    ["[1]", "[2,3]", ["[\n  1\n]", "[\n  2,\n  3\n]"]],
+  ])("of %j and %j hides no change behind another", async (before, after, shown) => {
+    expect<readonly string[]>(await formatForDiff(bytes(before), bytes(after))).toEqual(shown);
+  });
+
   test("of four bytes shows them beside the number", async () => {
     const [, now] = await formatForDiff(new Uint8Array(), Uint8Array.of(0, 0xff, 0x10, 0x80));
     expect(now).toStartWith("16715904\n000000  00 ff 10 80 ");

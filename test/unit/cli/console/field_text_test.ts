@@ -25,3 +25,11 @@ test.each([
 test("a text that was emptied keeps its BOM and its kind of line end", () => {
   expect(fromFieldText("", "x\ny", "\uFEFFa\r\nb")).toBe("\uFEFFx\r\ny");
 });
+
+test.each([
+  ["a\nc\nd", "a\r\nb\nc\rd"],
+  ["", "a\r\nb\nc\rd"],
+])("lines that return after the text was %j get their own line ends", (shortened, original) => {
+  const before = fromFieldText(`${original}!`, `${shortened}!`, original);
+  expect(fromFieldText(before, "a\nb\nc\nd!", original)).toBe(`${original}!`);
+});

@@ -17,7 +17,14 @@ const data: Record<string, string> = {
 };
 const minutesAgo: Record<string, number> = { "/other": 20, "/services": 10, "/zookeeper": 5 };
 
-class DatedTree extends FakeTree {
+/** The znodes with a number at their end are ephemeral. */
+class RecipeTree extends FakeTree {
+  override stat(path: string): Stat {
+    return { ...super.stat(path), ephemeralOwner: /\d{10}$/.test(path) ? 1n : 0n };
+  }
+}
+
+class DatedTree extends RecipeTree {
   override stat(path: string): Stat {
     const mtime = Date.now() - (minutesAgo[path] ?? 90) * 60_000;
     return { ...super.stat(path), mtime, version: path === "/other" ? 1 : 0 };
@@ -56,7 +63,7 @@ test("what was written in the last hour is told, the newest first", async () => 
 });
 
 test("the participants of a recipe are not asked for children, but other znodes beside them are", async () => {
-  const tree = new FakeTree().add("/pool", "/pool/leases", "/pool/leases/lease-0000000001", "/pool/locks");
+  const tree = new RecipeTree().add("/pool", "/pool/leases", "/pool/leases/lease-0000000001", "/pool/locks");
   tree.add("/pool/locks/lock-0000000002", "/pool/admin", "/pool/admin/lock-0000000003");
   const { recipes } = await findRecipes(fakeZooKeeper(tree), "/", new AbortController().signal);
   expect(recipes.map(({ path, kind }) => `${path} ${kind}`)).toEqual([
@@ -67,7 +74,7 @@ test("the participants of a recipe are not asked for children, but other znodes 
 });
 
 test("a semaphore is found after the server has deleted its empty queue", async () => {
-  const tree = new FakeTree().add("/pool", "/pool/leases", "/pool/leases/lease-0000000001");
+  const tree = new RecipeTree().add("/pool", "/pool/leases", "/pool/leases/lease-0000000001");
   const { recipes } = await findRecipes(fakeZooKeeper(tree), "/", new AbortController().signal);
   expect(recipes).toMatchObject([{ path: "/pool", kind: "semaphore", members: [{ state: "holds" }] }]);
 });

@@ -14,6 +14,7 @@ test("the console sends a plain create, which ZooKeeper 3.4 knows", async () => 
     client,
     signal: new AbortController().signal,
     hasLogs: false,
+    loginAdvice: "",
     findLogs: unused,
     readRights: unused,
   }, change);
@@ -29,6 +30,7 @@ test("a new znode gets the ACL that its parent had at the preview", async () => 
     client,
     signal: new AbortController().signal,
     hasLogs: false,
+    loginAdvice: "",
     findLogs: unused,
     readRights: unused,
   };

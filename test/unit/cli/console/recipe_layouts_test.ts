@@ -9,12 +9,12 @@ const states = (names: readonly string[]) => {
 };
 
 describe("recipes are recognised by the names of their znodes", () => {
-  test("locks and elections: the lowest number holds, whoever wrote the name", () => {
+  test("locks and elections: the lowest number holds, and the first of another layout may", () => {
     expect(states([
       `_c_${uuid}-lock-0000000012`,
       `${kazoo}__lock__0000000011`,
       "x-72057594037927936-0000000013",
-    ])).toEqual(["lock", "11 holds", "12 waits", "13 waits"]);
+    ])).toEqual(["lock", "11 holds", "12 may hold", "13 waits"]);
     expect(states([`_c_${uuid}-latch-0000000002`, `_c_${uuid}-latch-0000000001`]))
       .toEqual(["election", "01 holds", "02 waits"]);
     expect(states(["n_0000000007"])).toEqual(["election", "07 holds"]);

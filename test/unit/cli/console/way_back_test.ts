@@ -13,6 +13,7 @@ async function openConsole(znodes: Znodes, hasLogs = true) {
   return {
     client,
     hasLogs,
+    loginAdvice: "",
     signal: new AbortController().signal,
     findLogs: () => Promise.reject(new Error("not needed")),
     readRights: () => readPastRights(client, { auth: [{ scheme: "digest", auth: "ann:secret" }] }),
