@@ -7,7 +7,7 @@ import { withChroot } from "../../src/client/connection_string.ts";
 import { CliError, failure } from "../lib/kit/errors.ts";
 import { indexDeletedZnodes } from "../lib/subtrees/before_deletion.ts";
 import { findNotRestored } from "../lib/subtrees/plans/not_restored.ts";
-import { isWrite, type Plan } from "../lib/subtrees/plans/plan.ts";
+import { isWrite } from "../lib/subtrees/plans/plan.ts";
 import { formatShortList } from "../lib/subtrees/plans/plan_text.ts";
 import {
   applyRestore,
@@ -16,6 +16,7 @@ import {
   listWithParents,
   type OldZnodes,
   planRestore,
+  type RestorePlan,
 } from "../lib/subtrees/plans/restore_subtree.ts";
 import type { Removal } from "../lib/subtrees/removals.ts";
 import { readDeletedZnodes } from "./deleted_subtree.ts";
@@ -25,6 +26,8 @@ import type { PastRights } from "./past_rights.ts";
 import type { LogSource } from "./znode_history.ts";
 
 const shownMax = 12;
+/** A preview sends a hash of this length for each znode. */
+const hashDigits = 12;
 
 interface Source {
   readonly old: OldZnodes;
@@ -45,21 +48,23 @@ export async function runUndeleteDry(
     signal,
   );
   const source = { old: indexDeletedZnodes(znodes), superseded, mayRead };
-  const { plan, warnings, losses } = await planUndelete(client, source, path, signal);
+  const plan = await planUndelete(client, source, path, signal);
   const writes = plan.changes.filter(isWrite).filter((change) => "znode" in change);
   const paths = [...new Set(writes.map(({ path }) => path))];
+  const hashes = writes.map(({ path, znode }) =>
+    hashAll([path, znode.data ?? "", JSON.stringify(znode.acl)]).slice(0, hashDigits)
+  );
   return {
     znodes: paths.length,
     paths: paths.slice(0, shownMax),
-    warnings: [...warnings, ...losses],
-    seen: hashAll(
-      writes.flatMap((
-        { action, path, znode },
-      ) => [action, path, znode.data ?? "", JSON.stringify(znode.acl)]),
-    ),
+    warnings: await listLosses(client, plan, source, path),
+    seen: hashes.join(),
+    // A running application may take some of the paths meanwhile.
+    isCoveredBy: (seen) => new Set(hashes).isSubsetOf(new Set(seen.split(","))),
     async apply(options) {
-      await applyRestore(client, plan, options);
-      for (const loss of losses) options.onLoss?.(loss);
+      const planAgain = () => planUndelete(client, source, path, signal);
+      const done = await applyRestore(client, plan, { ...options, planAgain });
+      for (const loss of await listLosses(client, done, source, path)) options.onLoss?.(loss);
     },
   };
 }
@@ -94,12 +99,13 @@ export async function runUndoDry(
           if (!found.has(roots[at])) {
             throw failure(`The logs show nothing that this delete removed from ${path}`);
           }
-          const planned = await planUndelete(client, source, path, signal);
-          await applyRestore(client, planned.plan, {
+          const makePlan = () => planUndelete(client, source, path, signal);
+          const done = await applyRestore(client, await makePlan(), {
             ...options,
+            planAgain: makePlan,
             remedy: 'Press "Put back" again to continue',
           });
-          for (const each of [...planned.warnings, ...planned.losses]) warnings.add(each);
+          for (const each of await listLosses(client, done, source, path)) warnings.add(each);
         } catch (error) {
           if (!(error instanceof ZkError || error instanceof CliError)) throw error;
           failures.set(path, error);
@@ -116,10 +122,10 @@ export async function runUndoDry(
 /** Plans the restore of a subtree and its missing parents. */
 async function planUndelete(
   client: ZooKeeper,
-  { old, superseded, mayRead }: Source,
+  { old, mayRead }: Source,
   path: string,
   signal: AbortSignal,
-): Promise<{ plan: Plan; warnings: string[]; losses: string[] }> {
+): Promise<RestorePlan> {
   const parents = await findMissingParents(client, path);
   const znodes = [...listWithParents(old, client.chroot, parents, path)];
   if (!znodes.every(({ acl }) => mayRead(acl))) {
@@ -129,11 +135,21 @@ async function planUndelete(
   }
   const plan = await planRestore(client, znodes, parents[0] ?? path, { existing: "fill", signal });
   await checkRestore(client, plan);
+  return plan;
+}
+
+/** @returns Sentences about all that a plan does not bring back. */
+async function listLosses(
+  client: ZooKeeper,
+  plan: RestorePlan,
+  { superseded }: Source,
+  path: string,
+): Promise<string[]> {
   const root = withChroot(client.chroot, path);
   const within = superseded.filter((each) => `${each.path}/`.startsWith(`${root}/`));
   const { warnings, problems } = await findNotRestored(client, plan, within, { path, words: [] });
   const losses = problems.map(({ sentence, command }) =>
     `${sentence}. On a server's machine, "${command}" restores a copy that has them`
   );
-  return { plan, warnings: [...plan.warnings, ...warnings], losses };
+  return [...plan.warnings, ...warnings, ...losses];
 }

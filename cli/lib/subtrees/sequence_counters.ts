@@ -161,6 +161,35 @@ export async function advanceCounters(
   return shortenLossList(losses);
 }
 
+/**
+ * A producer below a parent that was made again takes the old names one by one, faster than a plan can be
+ * made and applied. So its counter must pass those names before they are created.
+ *
+ * @param paths The znodes to create.
+ * @returns The counters of existing parents that would reach one of them. @throws {ZkError}
+ */
+export async function planOvertakingCounters(
+  client: ZooKeeper,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<Counter[]> {
+  const ends = new Map<string, number>();
+  for (const path of paths) {
+    const [number, parent] = [Number(/\d{10}$/.exec(path)?.[0] ?? -1), parentPath(path)];
+    if (number >= (ends.get(parent) ?? 0)) ends.set(parent, number + 1);
+  }
+  const counters: Counter[] = [];
+  let stepsLeft = stepsMax;
+  await forEachPipelined([...ends], countersInFlight, signal, async ([path, to]) => {
+    const stat = await client.exists(path);
+    const from = stat === null ? to : nextSequenceNumber(stat);
+    if (from >= to || to - from > stepsLeft) return;
+    stepsLeft -= to - from;
+    counters.push({ action: "advanceCounter", path, from, to, isQueue: true });
+  });
+  return counters;
+}
+
 function describeLoss({ path, from, to }: Counter, reason: string): string {
   return `The sequence counter of ${showText(path)} is ${from}, but the source calls for ${to}: ${reason}. ` +
     "create -s under this znode reuses old numbers, and fails if the name already exists";

@@ -1,14 +1,13 @@
 /** An undelete has succeeded only if all is back. This finds what is not, and the command that brings it. */
 import { NoAuthError, type ZooKeeper } from "../../../../mod.ts";
-import { parentPath } from "../../../../src/protocol/path.ts";
 import { type Zxid, zxidToHex } from "../../../../src/protocol/zxid.ts";
 import { formatCount } from "../../kit/text/quantities.ts";
 import { quoteForShell } from "../../kit/text/shell_word.ts";
 import { isOpenAndEmpty } from "../../server_data/look_back/blank_znodes.ts";
+import { listAncestorPaths } from "../nested_paths.ts";
 import type { Removal } from "../removals.ts";
 import { forEachPipelined, walkRequestsMax } from "../subtree.ts";
 import { kindOf } from "../znode_kind.ts";
-import type { SourceZnode } from "./plan.ts";
 import type { RestorePlan } from "./restore_subtree.ts";
 import { formatShortList } from "./plan_text.ts";
 
@@ -44,10 +43,16 @@ export async function findNotRestored(
   const [taken, unreadable] = [listKept("differs", "ephemeral"), listKept("unreadable")];
   const existing = new Set(changes.filter(({ action }) => action !== "create").map(({ path }) => path))
     .difference(new Set([...taken, ...unreadable]));
-  const containers = await listNewContainers(client, sources.filter(({ path }) => existing.has(path)));
-  const parents = new Set(sources.map(({ path }) => parentPath(path)));
-  // No restored child keeps the server from deleting these containers.
-  const missing = [...taken, ...containers.filter((path) => !parents.has(path))].sort();
+  const lasting = sources.filter(({ znode }) => znode.kind !== "container");
+  const remade = await findContainers(
+    client,
+    lasting.map(({ path }) => path).filter((path) => existing.has(path)),
+  );
+  const containers = lasting.filter(({ path, znode }) => remade.has(path) && !isOpenAndEmpty(znode))
+    .map(({ path }) => path);
+  // A container stays as long as a znode below it does.
+  const held = new Set(lasting.flatMap(({ path }) => remade.has(path) ? [] : listAncestorPaths(path)));
+  const missing = [...taken, ...containers.filter((path) => !held.has(path))].sort();
   const warnings = [
     unreadable.length > 0 &&
     `${formatCount(unreadable.length, "znode exists", "znodes exist")} but could not be compared, ` +
@@ -77,13 +82,12 @@ export async function findNotRestored(
 }
 
 /** Curator makes missing parents as containers, and no request changes the kind of a znode. */
-async function listNewContainers(client: ZooKeeper, sources: readonly SourceZnode[]): Promise<string[]> {
-  const lasting = sources.filter(({ znode }) => znode.kind !== "container" && !isOpenAndEmpty(znode));
-  const paths: string[] = [];
-  await forEachPipelined(lasting, walkRequestsMax, new AbortController().signal, async ({ path }) => {
-    if (await kindOf(client, path) === "container") paths.push(path);
+async function findContainers(client: ZooKeeper, paths: readonly string[]): Promise<Set<string>> {
+  const containers = new Set<string>();
+  await forEachPipelined(paths, walkRequestsMax, new AbortController().signal, async (path) => {
+    if (await kindOf(client, path).catch(ifForbidden) === "container") containers.add(path);
   });
-  return paths.sort();
+  return containers;
 }
 
 /** @returns Paths beside `path` that have no znode. */

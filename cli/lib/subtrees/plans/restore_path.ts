@@ -49,35 +49,42 @@ export async function restorePath(
 ): Promise<void> {
   const parents = to === undefined ? await findMissingParents(client, path) : [];
   const first = parents[0] ?? to ?? path;
-  const znodes = listWithParents(old, client.chroot, parents, path);
+  const znodes = [...listWithParents(old, client.chroot, parents, path)];
   const { dryRun = false, json } = flags;
   const output = new LineOutput();
   if (dryRun) writeErr(`${describeDryRun(servers, client.chroot)}\n`);
-  const plan = await planRestore(client, znodes, first, {
-    ...rules,
-    sourcePath: path,
-    isShown: dryRun && !json,
-    signal: new AbortController().signal,
-    onCompared: (count) => progressLine.update(() => `${formatCount(count, "znode")} compared`),
-  }).finally(() => progressLine.clear());
-  const { warnings = [], problems = [] } = await findNotRestored?.(plan) ?? {};
-  const losses = problems.map(({ sentence, command }) =>
-    `${sentence}\nThis command restores a copy that has them:\n  ${command}`
-  );
-  for (const warning of [...plan.warnings, ...warnings]) printNotice(warning);
+  const makePlan = () =>
+    planRestore(client, znodes, first, {
+      ...rules,
+      sourcePath: path,
+      isShown: dryRun && !json,
+      signal: new AbortController().signal,
+      onCompared: (count) => progressLine.update(() => `${formatCount(count, "znode")} compared`),
+    }).finally(() => progressLine.clear());
+  const listLosses = async (plan: RestorePlan) => {
+    const { warnings = [], problems = [] } = await findNotRestored?.(plan) ?? {};
+    warnings.forEach(printNotice);
+    return problems.map(({ sentence, command }) =>
+      `${sentence}\nThis command restores a copy that has them:\n  ${command}`
+    );
+  };
+  let plan = await makePlan();
+  for (const warning of plan.warnings) printNotice(warning);
   requireMatchingPlanId(flags.plan, () => identifyPlan(plan));
   if (dryRun) {
     for (const line of showPlan(plan, flags)) output.print(line);
     output.end();
-    losses.forEach(printNotice);
+    (await listLosses(plan)).forEach(printNotice);
     return await checkRestore(client, plan);
   }
   const changes: Change[] = [];
   const lowQueues: string[] = [];
   await delaySignals(async (interruption) => {
-    await applyRestore(client, plan, {
+    plan = await applyRestore(client, plan, {
       ...interruption.deferInterrupt(),
       wasReviewed: flags.plan !== undefined,
+      // A new plan of an undelete overwrites nothing either.
+      planAgain: rules.existing === "fill" && flags.plan === undefined ? makePlan : undefined,
       onLoss: printNotice,
       onLowQueue: (queue) => lowQueues.push(queue),
       onAdvanced: (counter) => printNotice(formatStep(counter, "done")),
@@ -92,7 +99,7 @@ export async function restorePath(
     });
     if (!json) writeOut(`${summarizeSteps(changes, "done")}\n`);
   });
-  const incomplete = [describeLowQueues(lowQueues) ?? [], losses].flat();
+  const incomplete = [describeLowQueues(lowQueues) ?? [], await listLosses(plan)].flat();
   if (incomplete.length > 0) throw failure(incomplete.join("\n"));
 }
 

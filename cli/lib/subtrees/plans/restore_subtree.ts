@@ -8,14 +8,19 @@ import { NoAuthError, NoNodeError, ZkError, type ZooKeeper } from "../../../../m
 import { withChroot } from "../../../../src/client/connection_string.ts";
 import { parentPath } from "../../../../src/protocol/path.ts";
 import type { DataTree } from "../../../../src/tree/data_tree.ts";
-import { failure } from "../../kit/errors.ts";
+import { CliError, failure } from "../../kit/errors.ts";
 import { ApplyError, type ApplyOptions, applyPlan } from "./apply_plan.ts";
 import { describeRefusal, explainApply } from "./explain_apply.ts";
-import { checkPlan, placeAtTarget, type Plan, type SourceZnode } from "./plan.ts";
+import { type Change, checkPlan, isWrite, placeAtTarget, type Plan, type SourceZnode } from "./plan.ts";
 import { planChanges, type PlanOptions } from "./plan_changes.ts";
+import { describeRace } from "./plan_text.ts";
+import { advanceCounters, planOvertakingCounters } from "../sequence_counters.ts";
 import { listAncestorPaths } from "../nested_paths.ts";
 import type { ZnodeContent } from "../subtree.ts";
 import { listZnodes, readZnodeAt } from "../tree_znodes.ts";
+
+/** How many plans a restore tries while other clients get in its way. */
+const attemptsMax = 5;
 
 /** The source of a restore. Its paths are the server's, without a chroot. */
 export interface OldZnodes {
@@ -100,18 +105,59 @@ export function checkRestore(client: ZooKeeper, plan: Plan): Promise<void> {
   });
 }
 
-/** Writes a planned restore. @throws {CliError} If it fails; the message says what was written. */
+export interface ApplyRestoreOptions extends ApplyOptions {
+  readonly wasReviewed?: boolean;
+  readonly remedy?: string;
+  /** Makes a new plan if another client got in the way. Without it, the restore fails then. */
+  readonly planAgain?: () => Promise<RestorePlan>;
+}
+
+/**
+ * Writes a planned restore.
+ *
+ * @returns The plan that was completed. @throws {CliError} If it fails; the message says what was written.
+ */
 export async function applyRestore(
   client: ZooKeeper,
-  plan: Plan,
-  options: ApplyOptions & { readonly wasReviewed?: boolean; readonly remedy?: string },
-): Promise<void> {
+  first: RestorePlan,
+  options: ApplyRestoreOptions,
+): Promise<RestorePlan> {
+  const { remedy = "Run the same command again to continue", wasReviewed } = options;
+  let earlier: Change[] = [];
+  for (let plan = first, attempt = 1;; attempt++) {
+    const reported = new Set(earlier.map(({ path }) => path));
+    const onWritten = (changes: readonly Change[]) =>
+      options.onWritten?.(changes.filter((change) => isWrite(change) || !reported.has(change.path)));
+    try {
+      await applyPlan(client, plan, { ...options, onWritten });
+      return plan;
+    } catch (error) {
+      if (!(error instanceof ApplyError)) throw error;
+      const next = attempt < attemptsMax ? await planAfterRace(client, error, options) : null;
+      if (next === null) {
+        throw await explainApply(client, error, { remedy, wasReviewed, earlier: earlier.filter(isWrite) });
+      }
+      [plan, earlier] = [next, earlier.concat(error.state.written)];
+    }
+  }
+}
+
+/** @returns Null if the apply has failed for another reason, or there is no new plan. */
+async function planAfterRace(
+  client: ZooKeeper,
+  { refusal, plan, state }: ApplyError,
+  { planAgain, signal, onAdvanced = () => {} }: ApplyRestoreOptions,
+): Promise<RestorePlan | null> {
+  if (planAgain === undefined || refusal === null || describeRace(refusal) === null) return null;
+  const missing = plan.changes.slice(state.done).filter(({ action }) => action === "create");
   try {
-    await applyPlan(client, plan, options);
+    const counters = await planOvertakingCounters(client, missing.map(({ path }) => path), signal);
+    await advanceCounters(client, counters, signal, onAdvanced);
+    return await planAgain();
   } catch (error) {
-    if (!(error instanceof ApplyError)) throw error;
-    const { remedy = "Run the same command again to continue", wasReviewed } = options;
-    throw await explainApply(client, error, { remedy, wasReviewed });
+    // The error of the apply says what is written.
+    if (error instanceof ZkError || error instanceof CliError) return null;
+    throw error;
   }
 }
 

@@ -195,8 +195,9 @@ test("if the deletion removed two states of a znode, the advice brings the first
   expect(Object.values(await readAll("/two-old"))).toEqual(Object.values(before));
 });
 
-test("a znode is not back if an ephemeral one or an empty container has its path", async () => {
+test("a znode is not back if an ephemeral one or a container without lasting children has its path", async () => {
   for (const path of ["/taken", "/taken/box", "/taken/leader"]) await zk.create(path, "old");
+  await zk.create("/taken/box/lock", "", { mode: "container" });
   await deleteAll("/taken", (commit) => commit());
   await zk.create("/taken");
   await zk.create("/taken/box", "", { mode: "container" });

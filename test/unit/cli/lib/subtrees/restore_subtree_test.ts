@@ -273,3 +273,20 @@ test("copies and moves keep the ACLs of other users' parents", async () => {
   });
   await expectBobs("/copy");
 });
+
+test("an undelete overtakes a producer that takes another old name after each plan", async () => {
+  const name = (number: number) => `/item-${String(number).padStart(10, "0")}`;
+  const queue = [znode("", "top"), ...Array.from({ length: 20 }, (_, number) => znode(name(number), "old"))];
+  await zk.create("/queue");
+  const fill: RestoreOptions = { ...keep, existing: "fill" };
+  const planAgain = async () => {
+    const plan = await planRestore(zk, queue, "/queue", fill);
+    await zk.create("/queue/item-", "new", { sequential: true });
+    return plan;
+  };
+  const { changes } = await applyRestore(zk, await planAgain(), { ...fill, planAgain });
+  expect(changes.filter(({ action }) => action !== "create"))
+    .toMatchObject([{ action: "setData" }, { path: `/queue${name(0)}`, reason: "differs" }]);
+  expect((await zk.getData(`/queue${name(19)}`)).text).toBe("old");
+  expect((await zk.getData(`/queue${name(20)}`)).text).toBe("new");
+});
