@@ -7,8 +7,8 @@ import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/processes/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.12.0. */
-const release = "04ff620d";
+/** Zoon 0.13.0. */
+const release = "c023e1a6";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,

@@ -18,9 +18,8 @@ const replySchema = z.array(z.object({
     requests: z.number(),
     bytes: z.number(),
     errors: z.number(),
-    // 0.12.0 does not send these two.
-    session: z.string().nullable().default(null),
-    sessionShare: z.number().default(0),
+    session: z.string().nullable(),
+    sessionShare: z.number(),
   })),
 }));
 

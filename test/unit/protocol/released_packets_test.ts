@@ -1,4 +1,4 @@
-/** Votes and LEADERINFO as Zoon 0.12.0 writes and reads them: an ensemble rolls from it and back. */
+/** Votes and LEADERINFO as Zoon 0.13.0 writes and reads them: an ensemble rolls from it and back. */
 import { expect, test } from "bun:test";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { DataSummary } from "../../../src/protocol/data_summary.ts";
@@ -59,7 +59,7 @@ const senders = [
   ["no usable data", "0000000200000008", { sender: { acknowledgedMax: zxidOf("2.8"), isNew: false } }],
 ] as const;
 
-test.each(senders)("a vote with %s is written and read as by 0.12.0", (_what, senderHex, sender) => {
+test.each(senders)("a vote with %s is written and read as by 0.13.0", (_what, senderHex, sender) => {
   const bytes = parseHex(voteHex, senderHex, "00000000", summaryHex);
   expect(encodeNotification({ ...vote, ...sender }).toHex()).toBe(bytes.toHex());
   expect(decodeNotification(bytes)).toEqual({ ...vote, ...sender });
@@ -70,7 +70,7 @@ test.each(["ffffffff", "7fffffff"])("a vote with %s in the unused field has no s
     .toEqual({ ...vote, data: undefined });
 });
 
-test("LEADERINFO is written and read as by 0.12.0", () => {
+test("LEADERINFO is written and read as by 0.13.0", () => {
   const info = { fieldBytesMax: 0x100400, features: 7, data };
   const bytes = parseHex("00010000 00100400 00000007", summaryHex);
   expect(encodeLeaderInfo(info).toHex()).toBe(bytes.toHex());

@@ -86,7 +86,7 @@ test("a server that does not know traf is not asked", async () => {
       },
     },
   });
-  const servers = ["3.9.7", "3.9.7-zoon-0.12.0"].map((version, at) =>
+  const servers = ["3.9.7", "3.9.7-zoon-0.13.0"].map((version, at) =>
     readReplies(`zk${at}:2181`, {
       srvr: `Zookeeper version: ${version}, built on 2027-01-05 10:00 UTC\nZxid: 0x1\nMode: follower\n`,
     })
