@@ -17,11 +17,18 @@ export interface Watcher {
   watches: WatcherPaths | null;
 }
 
+/** A longer path is not kept as a spent one, because the memory of a spent path is not counted. */
+const spentLengthMax = 256;
+
 /**
  * All watches of one watcher: the watched paths, and for each path the modes of the watch as bits (see
  * WatchManager).
  *
  * Most watchers have one path. It is kept without a map, which takes 400 bytes.
+ *
+ * A client with a cache sets a watch again as soon as it has fired. If that deleted the path from the map and
+ * added it again, each garbage collection would scan the whole map of each such client. So the path of the last
+ * removed watch stays in the map, as _spent_, and setting that watch again changes only a number.
  */
 export class WatcherPaths {
   readonly watcher: Watcher;
@@ -44,6 +51,8 @@ export class WatcherPaths {
   #path: string | null = null;
   #pathModes = 0;
   #modes: Map<string, number> | null = null;
+  /** The only path that has the value 0 in {@link #modes}; null if there is none. */
+  #spentPath: string | null = null;
 
   constructor(watcher: Watcher) {
     this.watcher = watcher;
@@ -51,7 +60,8 @@ export class WatcherPaths {
 
   /** Number of watched paths. */
   get size(): number {
-    return this.#modes === null ? (this.#path === null ? 0 : 1) : this.#modes.size;
+    if (this.#modes === null) return this.#path === null ? 0 : 1;
+    return this.#modes.size - (this.#spentPath === null ? 0 : 1);
   }
 
   /** @returns The modes at a path; 0 if it is not watched. */
@@ -72,13 +82,20 @@ export class WatcherPaths {
       this.#modes = new Map([[this.#path, this.#pathModes]]);
       this.#path = null;
     }
-    if (modes !== 0) this.#modes.set(path, modes);
-    else if (this.#modes.delete(path) && this.#modes.size === 0) this.#modes = null;
+    if (path === this.#spentPath) this.#spentPath = null;
+    this.#modes.set(path, modes);
+    if (modes !== 0) return;
+    if (path.length > spentLengthMax) this.#modes.delete(path);
+    else {
+      if (this.#spentPath !== null) this.#modes.delete(this.#spentPath);
+      this.#spentPath = path;
+    }
+    if (this.size === 0) this.#modes = this.#spentPath = null;
   }
 
   /** Yields each watched path with its modes. */
   *entries(): IterableIterator<[string, number]> {
-    if (this.#modes !== null) yield* this.#modes;
-    else if (this.#path !== null) yield [this.#path, this.#pathModes];
+    if (this.#path !== null) yield [this.#path, this.#pathModes];
+    for (const entry of this.#modes ?? []) if (entry[1] !== 0) yield entry;
   }
 }
