@@ -3,6 +3,7 @@
 import type { Result } from "../cli/bench/result.ts";
 import { createWholeNumberParser } from "../cli/lib/kit/command_line/flags.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
+import { measureCaches } from "./caches.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { measureDistance } from "./distance.ts";
 import { failoverRows } from "./failover.ts";
@@ -54,16 +55,13 @@ const watchRoundSeconds = 5;
 
 const about =
   `Compares dist/zoon with Apache ZooKeeper ${apacheVersion}, which it installs if it is missing. ` +
-  "Takes about 25 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
-const options = benchCommand("bench:apache", about, [
-  "three",
-  "one",
-  "apart",
-  "starts",
-  "shell",
-  "memory",
-  "failover",
-])
+  "Takes about 30 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
+const options = benchCommand(
+  "bench:apache",
+  about,
+  ["three", "one", "apart", "caches", "starts", "shell", "memory", "failover"],
+  ["caches"],
+)
   .option("--rounds <n>", "rounds of each load; an even number", createWholeNumberParser(2, 1000), 4)
   .option("--kills <n>", "leaders that are killed on each side", createWholeNumberParser(1, 1000), 5).parse()
   .opts();
@@ -82,16 +80,24 @@ await runBench("bench:apache", options, async (rig) => {
     if (rig.wants(part)) loads.unshift([shape.title, await measureLoads(rig, shape, slowFsync)]);
   }
   const apart = rig.wants("apart") ? await measureDistance(rig, options.rounds) : undefined;
+  const caches = rig.wants("caches") ? await measureCaches(rig, options.rounds) : undefined;
+  const surroundings = rig.surroundings(apacheVersion);
   const pages = {
-    "performance.md": [
-      rig.surroundings(apacheVersion),
-      ...loads.map(([title, measured]) => rateTable(title, measured)),
-      ...rows.length > 0 ? [ratioTable("Apache", rows.filter(hasRange))] : [],
-    ].join("\n\n"),
+    ...options.only?.join() !== "caches" && {
+      "performance.md": [
+        surroundings,
+        ...loads.map(([title, measured]) => rateTable(title, measured)),
+        ...rows.length > 0 ? [ratioTable("Apache", rows.filter(hasRange))] : [],
+      ].join("\n\n"),
+      "measurements.md": loads.map(([title, measured]) => costTable(title, measured)).join("\n\n"),
+    },
     ...apart && { "performance.md#apart": apart.table },
-    "measurements.md": loads.map(([title, measured]) => costTable(title, measured)).join("\n\n"),
+    ...caches && { "performance.md#caches": `${surroundings}\n\n${caches.table}` },
   };
-  return { pages, figures: { rows, loads: Object.fromEntries(loads), apart: apart?.rows } };
+  return {
+    pages,
+    figures: { rows, loads: Object.fromEntries(loads), apart: apart?.rows, caches: caches?.rows },
+  };
 });
 
 /** The rounds of one load, Zoon's and Apache's. Reads are not measured on the slow disk. */

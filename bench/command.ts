@@ -24,11 +24,13 @@ export interface BenchReport {
 /**
  * @param name Of its npm script, and of its sections in the docs.
  * @param parts What `--only` may name.
+ * @param ownParts The parts whose tables say how they were measured, so that `--write` can update them alone.
  */
 export function benchCommand(
   name: string,
   about: string,
   parts: readonly string[] = [],
+  ownParts: readonly string[] = [],
 ) {
   const command = new Command(name).usage("[-- options]").description(about)
     .option("--quick", "short measurements and fewer of them")
@@ -37,9 +39,11 @@ export function benchCommand(
     .option("--json", "print one JSON object; progress goes to stderr")
     .option("--write", "also update the tables of this command in docs/ and README.md, if it has any");
   if (parts.length === 0) return command;
-  command.option("--only <parts>", `some of ${parts.join(", ")}; not with --write`, (text) => {
+  const withWrite = ownParts.length === 0 ? "not with --write" : `with --write only ${ownParts.join(", ")}`;
+  command.option("--only <parts>", `some of ${parts.join(", ")}; ${withWrite}`, (text) => {
     const named = text.split(",");
-    if (!process.argv.includes("--write") && named.every((part) => parts.includes(part))) return named;
+    const allowed = process.argv.includes("--write") ? ownParts : parts;
+    if (named.every((part) => allowed.includes(part))) return named;
     return command.help({ error: true });
   });
   return command;

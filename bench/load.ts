@@ -99,10 +99,11 @@ export async function roundsOf(
   flags: string,
   rounds: number,
   seconds = 1,
+  warmUpMs = 100,
 ): Promise<Result[][]> {
   const times = rig.quick
     ? "--duration 300ms --warmup 0 --rounds 2"
-    : `--duration ${seconds}s --warmup 100ms --rounds ${rounds}`;
+    : `--duration ${seconds}s --warmup ${warmUpMs}ms --rounds ${rounds}`;
   for (let attempt = 1;; attempt++) {
     try {
       const both = `${flags} --against ${hostsOf(sides[1])} ${times}`;
@@ -112,6 +113,7 @@ export async function roundsOf(
         all.count === 0 || all.failed + lostConnections > 0
       );
       if (broken !== undefined) throw new Error(broken.problem ?? broken.remarks.join(" "));
+      if (results.some(({ refreshes }) => refreshes?.stale)) throw new Error("a cache was stale");
       return sides.map((_, side) => results.filter(({ clusterIndex }) => clusterIndex === side));
     } catch (error) {
       if (attempt === attemptsMax) throw error;
