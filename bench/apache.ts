@@ -83,7 +83,7 @@ await runBench("bench:apache", options, async (rig) => {
   const caches = rig.wants("caches") ? await measureCaches(rig, options.rounds) : undefined;
   const surroundings = rig.surroundings(apacheVersion);
   const pages = {
-    ...options.only?.join() !== "caches" && {
+    ...loads.length + rows.length > 0 && {
       "performance.md": [
         surroundings,
         ...loads.map(([title, measured]) => rateTable(title, measured)),

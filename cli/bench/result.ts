@@ -182,9 +182,8 @@ function findProblem(outcome: Outcome, all: Tally): string | null {
   if (failed > 0) {
     return `the servers refused ${formatCount(failed, "request")} of caches (${Object.keys(errors)})`;
   }
-  return uncheckedCaches === 0
-    ? null
-    : `${formatCount(uncheckedCaches, "cache")} could not be compared with the servers, which did not answer`;
+  if (uncheckedCaches === 0) return null;
+  return `${formatCount(uncheckedCaches, "cache")} could not be compared: the servers did not answer in time`;
 }
 
 function listServiceRemarks(outcome: Outcome, all: Tally): Remark[] {

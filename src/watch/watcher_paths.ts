@@ -27,8 +27,8 @@ const spentLengthMax = 256;
  * Most watchers have one path. It is kept without a map, which takes 400 bytes.
  *
  * A client with a cache sets a watch again as soon as it has fired. If that deleted the path from the map and
- * added it again, each garbage collection would scan the whole map of each such client. So the path of the last
- * removed watch stays in the map, as _spent_, and setting that watch again changes only a number.
+ * added it again, each garbage collection would scan the whole map of each such client. So the path of the
+ * last removed watch stays in the map, as _spent_, and setting that watch again changes only a number.
  */
 export class WatcherPaths {
   readonly watcher: Watcher;

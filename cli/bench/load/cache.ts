@@ -41,8 +41,6 @@ export interface CacheHost {
   readonly log: CacheLog;
   /** Number of refused requests, by the name of their error. */
   readonly errors: Record<string, number>;
-  /** Number of replies so far. */
-  replies: number;
 }
 
 export class Cache {
@@ -114,7 +112,6 @@ export class Cache {
     const host = this.#host;
     const isOk = code === ErrorCode.ok;
     this.inFlight--;
-    host.replies++;
     if (!isOk) host.errors[errorName(code)] = (host.errors[errorName(code)] ?? 0) + 1;
     if (tag === tags.compare) this.#serverVersions!.push(isOk ? readVersion(bytes, end) : -1);
     if (tag !== tags.read) return;

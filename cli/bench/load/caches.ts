@@ -11,8 +11,11 @@ import type { RequestFields } from "./request_fields.ts";
 const pollMs = 10;
 /** The caches take turns to fill and to compare, with about this many requests at once. */
 const requestsAtOnce = 5_000;
-/** Filling and comparing end after this time without a reply, plus the session timeout. */
-const quietMaxMs = 5_000;
+/**
+ * Some cache must finish within this time for each request in flight, plus the session timeout. A reply
+ * alone is no progress: clients that an overloaded server keeps losing would get replies for ever.
+ */
+const requestMaxMs = 2;
 /** An event must arrive before any reply that shows its change. It still gets this long to arrive. */
 const lateEventMs = 2_000;
 
@@ -33,7 +36,6 @@ export class Caches implements CacheHost {
   readonly fields: RequestFields;
   readonly log = new CacheLog();
   readonly errors: Record<string, number> = {};
-  replies = 0;
   readonly #all = new Map<BenchConnection, Cache>();
   #isStopped = false;
 
@@ -52,7 +54,7 @@ export class Caches implements CacheHost {
     this.get(connection).onEvent(readKeyAtEnd(bytes, end));
   }
 
-  /** @throws {Error} The servers refuse a read, or stop answering. */
+  /** @throws {Error} The servers refuse a read, or are too slow. */
   async fill(): Promise<void> {
     const isFilled = await this.#runInTurns((cache) => cache.fill());
     const refused = sumOf(Object.values(this.errors));
@@ -62,7 +64,9 @@ export class Caches implements CacheHost {
           "If their memory for watches is full, give them more memory, or lower --watches",
       );
     }
-    if (!isFilled) throw new Error("the servers stopped answering while the connections filled their caches");
+    if (!isFilled) {
+      throw new Error("the servers were too slow to fill the caches: lower --watches or --connections");
+    }
   }
 
   /** Call when no worker writes any more. */
@@ -89,26 +93,26 @@ export class Caches implements CacheHost {
     this.#isStopped = true;
   }
 
-  /** Begins the work of a few caches at a time. @returns False if the servers stopped answering. */
-  #runInTurns(begin: (cache: Cache) => void): Promise<boolean> {
+  /** Begins the work of a few caches at a time. @returns False if none of them finishes in time. */
+  async #runInTurns(begin: (cache: Cache) => void): Promise<boolean> {
     const { watches, sessionTimeoutMs } = this.plan;
+    const limitMs = requestMaxMs * Math.max(requestsAtOnce, watches) + sessionTimeoutMs +
+      findAddedWaitMs(this.plan);
     const waiting = [...this.#all.values()];
-    let busy: Cache[] = [];
-    return this.#waitUntil(() => {
-      busy = busy.filter(({ isIdle }) => !isIdle);
+    for (let busy: Cache[] = [];;) {
       const next = waiting.splice(0, Math.ceil(requestsAtOnce / watches) - busy.length);
       next.forEach(begin);
-      return busy.push(...next) === 0;
-    }, quietMaxMs + sessionTimeoutMs + findAddedWaitMs(this.plan));
+      if (busy.push(...next) === 0) return true;
+      if (!await this.#waitUntil(() => busy.some(({ isIdle }) => isIdle), limitMs)) return false;
+      busy = busy.filter(({ isIdle }) => !isIdle);
+    }
   }
 
-  /** @returns False after `quietMs` without a reply. It counts polls, so a stall adds nothing. */
-  async #waitUntil(isDone: () => boolean, quietMs: number): Promise<boolean> {
-    for (let waitedMs = 0; !isDone();) {
-      if (waitedMs >= quietMs || this.#isStopped) return false;
-      const { replies } = this;
+  /** @returns False after `limitMs`. It counts polls, so a stall of this process adds nothing. */
+  async #waitUntil(isDone: () => boolean, limitMs: number): Promise<boolean> {
+    for (let waitedMs = 0; !isDone(); waitedMs += pollMs) {
+      if (waitedMs >= limitMs || this.#isStopped) return false;
       await new Promise((resolve) => setTimeout(resolve, pollMs));
-      waitedMs = this.replies === replies ? waitedMs + pollMs : 0;
     }
     return true;
   }
