@@ -4,6 +4,7 @@ import { CommandGuard } from "./command_guard.ts";
 import { CommandJob } from "./command_job.ts";
 import { getSignalExitCode } from "../kit/process/interruption.ts";
 import { TerminalControl } from "./job_control.ts";
+import { wrapInShell } from "./plain_script.ts";
 import { ProcessGroups } from "./process_groups.ts";
 import { getOwnCommand } from "../kit/self.ts";
 import { listStopSignals } from "../kit/process/stop_signals.ts";
@@ -172,10 +173,7 @@ export function spawnCommand(
     });
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code === "ENOEXEC" && words[0] !== "/bin/sh") {
-      // As with execvp(3), `sh` runs a script that has no `#!` line.
-      return spawnCommand(["/bin/sh", "-c", 'exec "$@"', "sh", ...words], options);
-    }
+    if (code === "ENOEXEC" && words[0] !== "/bin/sh") return spawnCommand(wrapInShell(words), options);
     if (code === "ENOENT") throw new CliError(ExitCode.commandNotFound, `${words[0]}: command not found`);
     const reason = code === "EACCES" ? "permission denied; is it executable?" : message;
     throw new CliError(ExitCode.commandNotRunnable, `cannot run ${words[0]}: ${reason}`);

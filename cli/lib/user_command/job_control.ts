@@ -8,6 +8,8 @@
  */
 import { dlopen, ptr } from "bun:ffi";
 import { constants } from "node:os";
+import { libcName, loadLibcFunction } from "../../../src/io/process/libc.ts";
+import { wrapInShell } from "./plain_script.ts";
 
 const functions = {
   getpgrp: { args: [], returns: "int" },
@@ -16,7 +18,6 @@ const functions = {
   tcsetpgrp: { args: ["int", "int"], returns: "int" },
   signal: { args: ["int", "u64"], returns: "u64" },
   waitid: { args: ["int", "u32", "ptr", "int"], returns: "int" },
-  execvp: { args: ["ptr", "ptr"], returns: "int" },
 } as const;
 
 type Libc = ReturnType<typeof dlopen<typeof functions>>["symbols"];
@@ -93,19 +94,22 @@ export function becomeForeground(words: readonly string[]): void {
   libc.tcsetpgrp(standardInput, process.pid);
   // The runtime ignores SIGPIPE and SIGXFSZ, so reset those too.
   for (const signal of [SIGTTOU, SIGPIPE, SIGXFSZ]) libc.signal(signal, defaultHandling);
+  if (execute(words) === constants.errno.ENOEXEC) execute(wrapInShell(words));
+}
+
+/** Becomes another program. @returns errno, if that fails. */
+function execute(words: readonly string[]): number | undefined {
+  const execvp = loadLibcFunction("execvp");
   const texts = words.map((word) => new TextEncoder().encode(`${word}\0`));
   const pointers = new BigUint64Array(words.length + 1);
   texts.forEach((text, index) => pointers[index] = BigInt(ptr(text)));
-  libc.execvp(ptr(texts[0]), ptr(pointers));
+  return execvp?.(texts[0], new Uint8Array(pointers.buffer));
 }
 
 function openLibc(): Libc | null {
-  for (const name of ["libc.so.6", "libc.so", "libSystem.dylib"]) {
-    try {
-      return dlopen(name, functions).symbols;
-    } catch {
-      // Try the name that the library has on another system.
-    }
+  try {
+    return dlopen(libcName, functions).symbols;
+  } catch {
+    return null;
   }
-  return null;
 }

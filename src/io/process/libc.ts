@@ -1,12 +1,13 @@
 /** Calls of the C library that the runtime does not offer. The library is loaded at the first use. */
 
-/** On Linux: glibc, glibc's thread library (which has `sem_*` before version 2.34), and musl. */
-const libraries = process.platform === "darwin"
-  ? ["libSystem.B.dylib"]
-  : ["libc.so.6", "libpthread.so.0", "libc.so"];
+/** The name of the C library. musl answers to the name of glibc, too. */
+export const libcName: string = process.platform === "darwin" ? "libSystem.B.dylib" : "libc.so.6";
+/** Before version 2.34, glibc has `sem_*` in its thread library. */
+const libraries = [libcName, "libpthread.so.0"];
 const errnoFunction = process.platform === "darwin" ? "__error" : "__errno_location";
 
 const argumentsOf = {
+  execvp: ["ptr", "ptr"],
   flock: ["i32", "i32"],
   fcntl: ["i32", "i32"],
   ioctl: ["i32", "u64", "ptr"],

@@ -1,6 +1,7 @@
 /** Reports the server's state to systemd (`Type=notify`), by the protocol of sd_notify(3). */
 import { dlopen, ptr } from "bun:ffi";
 import type { Logger } from "../../base/log.ts";
+import { libcName } from "./libc.ts";
 
 const unixFamily = 1; // AF_UNIX
 const datagram = 2; // SOCK_DGRAM
@@ -38,14 +39,11 @@ function openLibc() {
     sendto: { args: ["int", "ptr", "u64", "int", "ptr", "u32"], returns: "i64" },
     close: { args: ["int"], returns: "int" },
   } as const;
-  for (const library of ["libc.so.6", "libc.so"]) {
-    try {
-      return dlopen(library, functions).symbols;
-    } catch {
-      // Try the next name of the library: musl uses the second.
-    }
+  try {
+    return dlopen(libcName, functions).symbols;
+  } catch {
+    return undefined;
   }
-  return undefined;
 }
 
 /** Runs `systemd-notify`, one call after the other. The unit needs `NotifyAccess=all` for that. */

@@ -209,6 +209,21 @@ describe("zoon lock", () => {
     await holder.end();
   });
 
+  test("at a terminal a script without #! takes the place of zoon's helper, which would repeat signals", async () => {
+    const script = join(directory, "plain-script");
+    writeFileSync(script, `trap 'exit 7' TERM; echo "$1 $PPID"; while :; do sleep 0.05; done`, {
+      mode: 0o755,
+    });
+    const command = words("lock", "/locks/plain", "--", script, "parent");
+    const holder = new TerminalRun(["setsid", "-c", "-w", ...command], { columns: 100 });
+    await holder.line(/^parent \d+/);
+    const parent = Number(/parent (\d+)/.exec(holder.screen.lines.join("\n"))![1]);
+    expect(readFileSync(`/proc/${parent}/cmdline`, "utf8")).toContain("/locks/plain");
+    process.kill(parent, "SIGTERM");
+    expect(await holder.ended).toMatchObject({ code: 7 });
+    await holder.end();
+  });
+
   test("Ctrl-C at a terminal ends the command and all that it started", async () => {
     const script = "sleep 1000 & echo pids $! $$; exec sleep 1000";
     const holder = new TerminalRun(["setsid", "-c", "-w", ...words("lock", "/locks/key", ...sh(script))], {
