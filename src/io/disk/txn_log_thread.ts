@@ -14,6 +14,12 @@ const bytesMax = 256 * 1024;
 /** The thread needs 4 MB, so it starts only after this many writes. An idle server never starts it. */
 const startsAfterWrites = 100;
 
+/**
+ * Both threads use `order` and `bytes` without `Atomics`. That is safe only for two reasons. The semaphore
+ * orders the accesses: the main thread writes before `sem_post`, and the log's thread reads after `sem_wait`.
+ * And only one write is in flight: the main thread writes again only after it has the result of the last.
+ * Without that order, arm64 could show the log's thread old bytes.
+ */
 interface Shared {
   /** A `sem_t`. `Atomics.notify` would wake the thread twice, as it holds a lock that the thread needs. */
   readonly semaphore: Uint8Array;
