@@ -20,21 +20,6 @@ for program in buildah mmdebstrap; do
   command -v $program >/dev/null || fail "The image needs $program: install the package of that name"
 done
 
-# Runs this script again as root of a new user namespace, with a mount namespace of its own.
-restart_in_user_namespace() {
-  export IN_USER_NAMESPACE=1
-  if [[ $EUID -ne 0 ]]; then
-    command -v newuidmap >/dev/null || fail "Without root the image needs newuidmap: install the package uidmap"
-    exec buildah unshare bash "$0" "$@"
-  fi
-  # "buildah unshare" fails for root, who has no line in /etc/subuid.
-  unshare --user --mount sh -c 'until [ "$(id -u)" = 0 ]; do sleep 0.1; done; exec bash "$@"' - "$0" "$@" &
-  while [[ /proc/$!/ns/user -ef /proc/$$/ns/user ]]; do sleep 0.1; done
-  echo "0 0 65536" | tee /proc/$!/gid_map /proc/$!/uid_map >/dev/null
-  wait $!
-  exit
-}
-
 # Lets the programs of the other architecture run. The entry holds only inside this user namespace.
 register_emulator() {
   local entry=/usr/lib/binfmt.d/$emulator.conf
@@ -49,7 +34,9 @@ if [[ $architecture != "$(dpkg --print-architecture)" ]]; then
   [[ $architecture == arm64 ]] && emulator=qemu-aarch64 || emulator=qemu-x86_64
   [[ ! -e /proc/sys/fs/binfmt_misc/$emulator ]] || emulator=
 fi
-if [[ -z ${IN_USER_NAMESPACE-} && ($EUID -ne 0 || -n $emulator) ]]; then restart_in_user_namespace "$@"; fi
+if [[ -z ${IN_USER_NAMESPACE-} && ($EUID -ne 0 || -n $emulator) ]]; then
+  IN_USER_NAMESPACE=1 exec bash "$root/packaging/container/in_user_namespace.sh" bash "$0" "$@"
+fi
 [[ -z $emulator ]] || register_emulator
 
 work=$(mktemp -d)
