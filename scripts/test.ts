@@ -16,10 +16,11 @@ import {
   serverFlags,
   type Suite,
 } from "../test/kit/runner/suites.ts";
+import { launchedPlatforms, listPlatformSuites, listSuitesOn } from "../test/platforms/suites.ts";
 
 const groups = ["check", "unit", "sim", "e2e", "conformance", "fuzz"];
 
-const help = `Usage: npm test [-- [--all] [--interop] [--long] [GROUP…] [PATH…]]
+const help = `Usage: npm test [-- [--all] [--interop] [--long] [--platform NAME] [GROUP…] [PATH…]]
 
 Without arguments it makes a quick run of all groups, with fewer cases, seeds and end-to-end tests.
 It builds dist/zoon if the sources have changed. The output of each suite is kept in .cache/test-output/.
@@ -27,8 +28,11 @@ It builds dist/zoon if the sources have changed. The output of each suite is kep
   GROUP…      run these groups in full: ${groups.join(", ")}
   PATH…       run these test files and folders, and print their output
   --all       run every group in full, and print all output
-  --interop   also run the suites of "npm run test:interop". CI gives both flags
-  --long      for a release: both flags, more repeats of each case, the mutations, and new seeds
+  --interop   also run the suites of "npm run test:interop", and some tests with musl. CI gives both flags
+  --long      for a release: both flags, more repeats of each case, the mutations, new seeds, and arm64
+  --platform NAME
+              test the executable for ${launchedPlatforms.join(" or ")} instead: with PATH…, or else with
+              the tests that --long has for it. It needs root on Debian for x64
 
 Example: npm test -- check unit test/e2e/server/audit_test.ts`;
 
@@ -55,7 +59,7 @@ const quickSimulator = ["checkers", "scenarios_test.ts", "simulation_test.ts"]
 const { values, positionals } = readArguments();
 const isLong = values.long;
 const isAll = values.all || isLong;
-const isQuick = !isAll && positionals.length === 0;
+const isQuick = !isAll && positionals.length === 0 && values.platform === undefined;
 const env = { [quickVariable]: isQuick ? "1" : "", [longVariable]: isLong ? "1" : "" };
 const interop = values.interop || isLong ? describeInterop("zoon", isLong) : undefined;
 
@@ -64,7 +68,13 @@ function readArguments() {
   try {
     const args = parseArgs({
       allowPositionals: true,
-      options: { all: flag, interop: flag, long: flag, help: { ...flag, short: "h" } },
+      options: {
+        all: flag,
+        interop: flag,
+        long: flag,
+        platform: { type: "string" },
+        help: { ...flag, short: "h" },
+      },
     });
     if (args.values.help) {
       console.log(help);
@@ -72,6 +82,13 @@ function readArguments() {
     }
     const unknown = args.positionals.find((name) => !groups.includes(name) && !existsSync(locate(name)));
     if (unknown !== undefined) throw new Error(`${unknown} is neither a group nor a file or folder`);
+    const { platform, ...others } = args.values;
+    if (platform !== undefined) {
+      if (!launchedPlatforms.includes(platform)) throw new Error(`--platform cannot be ${platform}`);
+      if (Object.values(others).includes(true) || args.positionals.some((name) => groups.includes(name))) {
+        throw new Error("--platform takes paths, but no group and no other flag");
+      }
+    }
     return args;
   } catch (error) {
     console.error(`${(error as Error).message}\n\n${help}`);
@@ -118,6 +135,7 @@ function listServerSuites(): Suite[] {
         : [makeScriptSuite("fuzz between servers", `${fuzz} --port quorum,election --seconds 15`)],
     ),
     ...interop?.withServers ?? [],
+    ...interop === undefined ? [] : listPlatformSuites(isLong),
   ];
   return suites.length > 0 ? [buildSuite, ...suites] : [];
 }
@@ -161,12 +179,12 @@ function listComputingSuites(jobs: number): Suite[] {
 const paths = positionals.filter((name) => !groups.includes(name)).map((name) =>
   relative(root, locate(name))
 );
-const withServers = [
+const withServers = values.platform !== undefined ? [buildSuite, ...listSuitesOn(values.platform, paths)] : [
   ...listServerSuites(),
   ...paths.length > 0 ? [{ name: "files", paths, flags: serverFlags, env }] : [],
 ];
 // In a full run the suites with servers last as long as the others, so they get half of the cores.
 const jobs = Math.ceil(availableParallelism() / (isAll ? 2 : 1));
 const remark = isQuick ? 'This was a selection of the tests. "npm test -- --all" also runs the rest.' : "";
-const isVerbose = isAll || paths.length > 0;
+const isVerbose = isAll || paths.length > 0 || values.platform !== undefined;
 process.exit(await runSuites([withServers, listComputingSuites(jobs)], { isVerbose, remark }));

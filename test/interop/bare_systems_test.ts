@@ -4,12 +4,13 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { archive, writeInstallers } from "../../packaging/release/build.ts";
 import { buildFor, platformNames } from "../../packaging/executable/build.ts";
 import { serveFiles } from "../kit/network/file_server.ts";
 import { makeTempDir } from "../kit/processes/temporary.ts";
-import { addCppLibrary, makeBareSystem, runOn, type System } from "./bare_systems.ts";
+import { TerminalRun } from "../kit/processes/terminal.ts";
+import { addCppLibrary, enterSystem, makeBareSystem, runOn } from "../platforms/bare_systems.ts";
 
 const directory = makeTempDir();
 const release = join(directory, "release");
@@ -31,31 +32,89 @@ beforeAll(async () => {
 afterAll(() => server.stop(true));
 
 const install = `wget -q -O - ${url}/install.sh | sh`;
-const use = `
-  cd /root
+const serve = `
+  cd "$(mktemp -d)"
   zoon server --client-port 0 > out 2> log &
   until grep -qs ready out; do sleep 0.1; done
-  address=$(grep -o '127.0.0.1:[0-9]*' out)
-  zoon shell -s "$address" create /greeting hello
-  zoon shell -s "$address" get /greeting`;
+  export ZOON_SERVER=$(grep -o '127.0.0.1:[0-9]*' out)`;
 
-function systemOf(system: System): string {
-  const root = join(directory, system);
-  makeBareSystem(system, root);
-  return root;
+async function expectInstallAndUse(root: string): Promise<void> {
+  const use = "zoon shell create /greeting hello; zoon shell get /greeting";
+  const output = await runOn(root, [install, serve, use].join("\n"));
+  expect(output).toContain("Installed /usr/local/bin/zoon");
+  expect(output).toEndWith("Created /greeting\nhello\n");
 }
 
-test("on Debian", async () => {
-  const output = await runOn(systemOf("Debian"), `${install}\n${use}`);
-  expect(output).toContain("Installed /usr/local/bin/zoon");
-  expect(output).toEndWith("Created /greeting\nhello\n");
-});
+test("on Debian", () => expectInstallAndUse(makeBareSystem("linux-x64")));
 
 test("on Alpine, where it first asks for libstdc++", async () => {
-  const root = systemOf("Alpine");
+  const root = makeBareSystem("linux-x64-musl");
   expect(await runOn(root, install)).toContain('run "apk add libstdc++" and try again');
-  addCppLibrary(root);
-  const output = await runOn(root, `${install}\n${use}`);
-  expect(output).toContain("Installed /usr/local/bin/zoon");
-  expect(output).toEndWith("Created /greeting\nhello\n");
+  addCppLibrary("linux-x64-musl", root);
+  await expectInstallAndUse(root);
+});
+
+describe("with musl and only BusyBox", () => {
+  let root: string;
+  beforeAll(async () => {
+    root = makeBareSystem("linux-x64-musl");
+    addCppLibrary("linux-x64-musl", root);
+    expect(await runOn(root, `${install}\nzoon install-links /usr/local/bin`)).not.toContain(
+      "ended with code",
+    );
+  });
+
+  /** The default ports are free there. */
+  const runInOwnNetwork = (script: string) => runOn(root, `ip link set lo up\n${script}`, "--net");
+  /** A probe has a time limit of its own, so a busy machine needs several. */
+  const awaitHealth = "until zoon health --ready > /dev/null 2>&1; do sleep 0.1; done";
+
+  test("zkServer.sh starts, finds and stops a server, and zkCli.sh uses it", async () => {
+    const output = await runInOwnNetwork(`
+      mkdir /etc/zookeeper
+      printf 'dataDir=/root/data\\nclientPort=2181\\n' > /etc/zookeeper/zoo.cfg
+      echo ZOO_LOG_DIR=/root/logs > /etc/zookeeper/zookeeper-env.sh
+      zkServer.sh --config /etc/zookeeper start
+      ${awaitHealth}
+      zkServer.sh --config /etc/zookeeper status
+      echo 'ls /' | zkCli.sh -server 127.0.0.1:2181
+      zkServer.sh --config /etc/zookeeper stop
+      ls /root/logs
+      zoon health || echo "health: $?"`);
+    expect(output).toMatch(
+      /STARTED\n[^]*Mode: standalone\n[^]*\[zookeeper\][^]*STOPPED\n.*\.out\n[^]*health: 1\n$/,
+    );
+  });
+
+  test("zoon container writes zoo.cfg, serves as another user, and stops at SIGTERM", async () => {
+    const output = await runInOwnNetwork(`
+      chmod 755 /
+      echo zookeeper:x:1000:1000::/:/bin/sh > /etc/passwd
+      ZOO_USER=zookeeper ZOO_CONF_DIR=/conf ZOO_DATA_DIR=/data ZOO_DATA_LOG_DIR=/datalog ZOO_TICK_TIME=777 \\
+        zoon container &
+      ${awaitHealth}
+      zoon shell create /kept yes
+      kill $!
+      wait $!
+      grep tickTime /conf/zoo.cfg
+      stat -c %U /datalog/version-2/log.1`);
+    expect(output).toEndWith("tickTime=777\nzookeeper\n");
+  });
+
+  test("on a terminal, zoon lock lets a script without #! read, clean up after SIGTERM, and set the exit code", async () => {
+    const job = `
+      trap 'echo cleaning up; exit 7' TERM
+      read name
+      echo "hello $name"
+      kill "$(cat lock.pid)"
+      while :; do sleep 0.05; done`;
+    writeFileSync(join(root, "usr/local/bin/job"), job, { mode: 0o755 });
+    // `setsid -c` makes it the controlling terminal, as a login does.
+    const lock = `setsid -c sh -c 'echo $$ > lock.pid; exec zoon lock /lock -- job' || echo "exit code $?"`;
+    const terminal = new TerminalRun(enterSystem(root, `${serve}\n${lock}`), { columns: 100 });
+    terminal.type("Ann\r");
+    await terminal.line(/^exit code/);
+    expect(terminal.screen.lines.join("\n").trim()).toEndWith("hello Ann\ncleaning up\nexit code 7");
+    await terminal.end();
+  });
 });

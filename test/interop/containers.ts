@@ -75,7 +75,9 @@ nsenter --net=$network ip link set dev veth$pid master hub up
 ip address add $address/16 dev eth0 && ip link set dev eth0 up
 
 mkdir layer root && mount -t tmpfs tmpfs layer && mkdir layer/upper layer/work
-mount -t overlay -o lowerdir=$files,upperdir=layer/upper,workdir=layer/work overlay root
+# In a user namespace an overlay may not set its usual attributes, and then cannot rename a directory.
+grep -q 4294967295 /proc/self/uid_map && attributes= || attributes=,userxattr
+mount -t overlay -o lowerdir=$files,upperdir=layer/upper,workdir=layer/work$attributes overlay root
 cp hosts root/etc/hosts
 mount -t proc proc root/proc
 mount --rbind /dev root/dev

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { buildRelease } from "../../packaging/executable/earlier_release.ts";
 import { link } from "../../src/local_ensemble/links.ts";
-import { alike, type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
+import { alike, hasUnusableFiles, type Member, startLedBy, withEnsemble } from "../kit/processes/ensemble.ts";
 import { checkReplies } from "./check_replies.ts";
 import { zoonBinary } from "../kit/processes/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
@@ -36,10 +36,7 @@ test(
           await member.serves();
           await load.progress(100);
           expect(await versionOf(member)).not.toBe(before);
-          // A member that cannot read its files serves all the same, from older files or the leader's data.
-          expect(member.log()).not.toMatch(
-            /damaged|cannot be (?:trusted|used)|lost the history|forgotten an epoch/,
-          );
+          expect(member.log()).not.toMatch(hasUnusableFiles);
         }
         expect(await checkReplies(ensemble, load)).toEqual([]);
       }

@@ -14,12 +14,15 @@ import {
 import { join } from "node:path";
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import manifest from "../../package.json";
+import { buildDebianPackage } from "../../packaging/debian/build.ts";
 import { root } from "../../packaging/repository.ts";
 import { type RunningProcess, runProcess } from "../kit/processes/process.ts";
 import { makeTempDir, makeTempPath } from "../kit/processes/temporary.ts";
 import { zoonBinary } from "../kit/processes/zoon.ts";
+import { platformVariable } from "../kit/runner/run_variables.ts";
 import { Container, type ContainerOptions, type Image, loadImage, startNetwork } from "./containers.ts";
 
+const architecture = (process.env[platformVariable] ?? process.arch).includes("arm64") ? "arm64" : "amd64";
 const bitnamiConf = "/opt/bitnami/zookeeper/conf";
 let image: Image;
 let network: RunningProcess;
@@ -79,7 +82,6 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("the i
     const file = process.env.IMAGE_FILE ?? makeTempPath("image.tar");
     if (process.env.IMAGE_FILE === undefined) {
       const script = join(root, "packaging/container/build.sh");
-      const architecture = process.arch === "x64" ? "amd64" : process.arch;
       await runProcess(["bash", script, architecture, zoonBinary, file], { mustSucceed: true });
     }
     image = await loadImage(file, `zoon:${manifest.version}`);
@@ -107,6 +109,17 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("the i
     const client = await run({ command: ["zkCli.sh", "-server", "zk1"], input: "ls /\n" });
     expect(client).toMatchObject({ code: 0, out: expect.stringContaining("[zookeeper]") });
     expect((await server.stop()).code).toBe(0);
+  });
+
+  test("takes the Debian package, whose server serves as the user and with the zoo.cfg of its service", async () => {
+    const file = await buildDebianPackage(architecture, zoonBinary, makeTempDir());
+    const server = "/usr/bin/zoon server /etc/zookeeper/conf/zoo.cfg";
+    await using container = await serve({
+      volumes: [`${file}:/zoon.deb:ro`],
+      entrypoint: ["sh", "-c", `dpkg -i /zoon.deb && exec runuser -u zookeeper -- ${server}`],
+    });
+    expect(container.process.out).toContain(":2181 data /var/lib/zoon ");
+    await awaitProbe(container, "/usr/lib/zoon/bin/zkCli.sh -server localhost ls /");
   });
 
   test("runs the three servers of compose.yaml", async () => {

@@ -51,9 +51,10 @@ export function runApt(words: readonly string[], cwd?: string): string {
 /**
  * Fetches the lists of a Debian release into a temporary directory. Those of this machine stay as they are.
  *
+ * @param architecture Debian's name of it (default: that of this machine).
  * @returns The options with which apt-get uses them.
  */
-export function fetchAptLists(kind: "deb" | "deb-src", release: string): string[] {
+export function fetchAptLists(kind: "deb" | "deb-src", release: string, architecture?: string): string[] {
   const mirrors = runApt(["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
   const scratch = makeTempDir();
   const lists = join(scratch, "lists");
@@ -68,6 +69,7 @@ export function fetchAptLists(kind: "deb" | "deb-src", release: string): string[
     `Dir::Cache=${scratch}`,
     "APT::Sandbox::User=root",
     "Acquire::Languages=none",
+    ...architecture ? [`APT::Architecture=${architecture}`, `APT::Architectures=${architecture}`] : [],
   ].flatMap((option) => ["-o", option]);
   runApt([...options, "update"]);
   return options;

@@ -283,3 +283,6 @@ export async function startLedBy(ensemble: Ensemble, leaderId: number, ids = ens
 
 /** What a server logs when it looks for a leader. */
 export const isLooking = /LOOKING|looking for a leader/;
+
+/** What a server logs if it cannot read its files. It then serves from older files or the leader's data. */
+export const hasUnusableFiles = /damaged|cannot be (?:trusted|used)|lost the history|forgotten an epoch/;

@@ -15,7 +15,7 @@ import { removeUserVariables } from "./user_variables.ts";
 /** The limits of a test or hook. They are long, so that only what hangs fails on a slow machine. */
 const timeoutMs = 180_000;
 const serversTimeoutMs = 1_200_000;
-const needsExecutable = /^test\/(conformance|e2e|interop)\//;
+const needsExecutable = /^test\/(conformance|e2e|interop|platforms)\//;
 const testWithStderr = join(import.meta.dir, "test_with_stderr.ts");
 
 removeUserVariables();

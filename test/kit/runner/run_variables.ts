@@ -8,3 +8,6 @@ export const builtVariable = "ZOON_TEST_BUILT";
 
 /** It names a directory. Each process writes the path of its current test file there, under its pid. */
 export const progressVariable = "ZOON_TEST_PROGRESS";
+
+/** It names the platform of `dist/zoon`, if that is not this machine's: see test/platforms/namespace.ts. */
+export const platformVariable = "ZOON_TEST_PLATFORM";

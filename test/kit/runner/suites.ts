@@ -28,6 +28,10 @@ export interface TestSuite {
   /** Files and folders, from the root of the repository. */
   readonly paths: readonly string[];
   readonly flags?: readonly string[];
+  /** Only the tests with this text in their own title run. Default: all. */
+  readonly title?: string;
+  /** The words of a program that runs `bun test`. Default: none. */
+  readonly launcher?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** The limit of each file. Default: {@linkcode defaultTimeoutMs}. */
   readonly timeoutMs?: number;
@@ -184,11 +188,13 @@ class Run {
     const { code, lines } = await this.#execute(
       suite,
       [
+        ...suite.launcher ?? [],
         process.execPath,
         "test",
         ...["--reporter=junit", `--reporter-outfile=${report}`],
         ...[`--timings=${this.#getFile(suite, "timings.json")}`, "--update-timings"],
         ...suite.flags ?? [],
+        ...suite.title === undefined ? [] : [`--test-name-pattern=${RegExp.escape(suite.title)}`],
         ...suite.paths.map((path) => `./${path}`),
       ],
       { ...suite.env, [progressVariable]: progress.directory },
@@ -196,7 +202,7 @@ class Run {
     );
 
     const tally: Tally = existsSync(report)
-      ? readReport(readFileSync(report, "utf8"), this.#options.checksSkips)
+      ? readReport(readFileSync(report, "utf8"), this.#options.checksSkips, suite.title)
       : { passed: 0, skipped: 0, failures: [describeEnd(`It ended with code ${code} and no report`, lines)] };
     tally.failures.unshift(
       ...progress.hung.map((file) => `${file} did not end within ${timeoutMs / 1000} s, and was killed`),

@@ -46,7 +46,7 @@ export function findUnmatchedNames(names: readonly string[]): string[] {
 }
 
 /** @returns The paths of the test files in a folder and below it. */
-function listTestFiles(folder: string): string[] {
+export function listTestFiles(folder: string): string[] {
   return [...new Bun.Glob("**/*_test.ts").scanSync(folder)].map((file) => `${folder}/${file}`);
 }
 

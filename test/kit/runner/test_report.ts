@@ -9,8 +9,11 @@ export interface Tally {
   readonly failures: string[];
 }
 
-/** @param checksSkips If true, a skipped test fails unless {@linkcode allowedSkips} has it. */
-export function readReport(xml: string, checksSkips: boolean): Tally {
+/**
+ * @param checksSkips If true, a skipped test fails unless {@linkcode allowedSkips} has it.
+ * @param chosen The text by which tests were chosen. Bun reports the others as skipped.
+ */
+export function readReport(xml: string, checksSkips: boolean, chosen = ""): Tally {
   const tally: Tally = { passed: 0, skipped: 0, failures: [] };
   const visit = (node: Bun.XML.Node, titles: readonly string[]) => {
     if (node.name !== "testcase") {
@@ -23,6 +26,7 @@ export function readReport(xml: string, checksSkips: boolean): Tally {
     if (failure !== undefined) {
       tally.failures.push(`${file}: ${title}\n${failure.children.join("") || failure.attributes.message}`);
     } else if (!listElements(node).some(({ name }) => name === "skipped")) tally.passed++;
+    else if (!title.includes(chosen)) return;
     else if (!checksSkips || allowedSkips.some((each) => each.title.test(title))) tally.skipped++;
     else {
       const advice = "It was skipped. Give CI what it needs, or list it in test/kit/runner/allowed_skips.ts";

@@ -99,6 +99,16 @@ test.each([
   expect(await runTests({ only })).toMatchObject({ code: 1, failures: expect.stringContaining(problem) });
 });
 
+test("a suite with a title runs only those tests, and fails if they are missing or skipped", async () => {
+  const paths = writeTests({
+    all: `${passing} test("fails", () => { throw new Error(); }); test.skip("a (b)", () => {});`,
+  });
+  const runTitle = (title: string) => run([[{ name: "suite", paths, title }]], true);
+  expect(await runTitle("passes")).toEqual({ code: 0, failures: "", last: "1 passed, 0 failed" });
+  expect((await runTitle("a (b)")).failures).toContain("It was skipped");
+  expect((await runTitle("renamed")).failures).toContain("matched 0 tests");
+});
+
 test("a suite fails if one of its paths matches no test file", async () => {
   const { code, failures } = await run([[{
     name: "suite",

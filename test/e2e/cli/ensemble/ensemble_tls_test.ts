@@ -21,7 +21,17 @@ test(
     expect((await plain.getData("/by-tls")).text).toBe("1");
     await Promise.all([secure.close(), plain.close()]);
     const files = ["ca", "client"].map((name) => join(dataDir, "certificates", `${name}.pem`));
-    const doctor = startZoon(["doctor", "--ca", files[0], "--cert", files[1], "-s", hosts]);
+    const doctor = startZoon([
+      "doctor",
+      "--ca",
+      files[0],
+      "--cert",
+      files[1],
+      "-s",
+      hosts,
+      "--timeout",
+      "60s",
+    ]);
     await doctor.ended;
     expect(doctor.out.match(/client port \S+ answers without TLS/g)).toHaveLength(3);
     expect(doctor.out).not.toContain("error");
