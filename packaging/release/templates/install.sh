@@ -154,7 +154,7 @@ install() {
   if ! "$directory/.zoon.new" --version; then
     rm -f "$directory/.zoon.new"
     case "$target" in
-      *-musl) fail "the program does not run here, and was not installed: it needs Alpine 3.17 or newer" ;;
+      *-musl) fail "the program does not run here, and was not installed: it may need a newer Alpine" ;;
       *) fail "the program does not run here, and was not installed" ;;
     esac
   fi
