@@ -3,6 +3,7 @@
 import { stopWithNpmCommand } from "../src/io/process/parent_process.ts";
 import { scheduleNormalJitPolicy } from "../src/io/process/jit_policy.ts";
 import { addPriority } from "../src/io/process/journal.ts";
+import { raiseOpenFilesLimit } from "../src/io/process/open_files_limit.ts";
 import { changingCommands, isHiddenCommand, isUnknownCommand, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./lib/kit/errors.ts";
 import { continueIfOutputFails, hasOutputFailed, printedWarnings, writeErr } from "./lib/kit/output.ts";
@@ -37,6 +38,7 @@ async function routeHelp(words: string[]): Promise<string[]> {
 
 async function main(): Promise<void> {
   scheduleNormalJitPolicy();
+  raiseOpenFilesLimit();
   // The runtime reads this path once, at its first use. After an upgrade, Linux would append " (deleted)".
   void process.execPath;
   if (Bun.isMainThread) stopWithNpmCommand();

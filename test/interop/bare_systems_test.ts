@@ -86,6 +86,11 @@ describe("with musl and only BusyBox", () => {
     );
   });
 
+  test("a server raises its soft limit on open files to the hard limit", async () => {
+    const script = `ulimit -Sn 256; ulimit -Hn 1000; ${serve}; grep 'open files' /proc/$!/limits`;
+    expect(await runOn(root, script)).toMatch(/^Max open files +1000 +1000 /);
+  });
+
   test("zoon container writes zoo.cfg, serves as another user, and stops at SIGTERM", async () => {
     const output = await runInOwnNetwork(`
       chmod 755 /

@@ -14,6 +14,7 @@ const argumentsOf = {
   sem_init: ["ptr", "i32", "i32"],
   sem_post: ["ptr"],
   sem_wait: ["ptr"],
+  setrlimit: ["i32", "ptr"],
   setsockopt: ["i32", "i32", "i32", "ptr", "i32"],
   sigaction: ["i32", "u64", "ptr"],
   setenv: ["ptr", "ptr", "i32"],

@@ -3,6 +3,7 @@ import { arch, freemem, homedir, hostname, release, tmpdir, type, userInfo } fro
 import type { ProcessStatus } from "../../admin/status_view.ts";
 import { formatFullVersion } from "../../admin/version.ts";
 import { memoryLimit } from "./memory_limit.ts";
+import { readOpenFilesLimits } from "./open_files_limit.ts";
 import { readSystemFile } from "./system_file.ts";
 
 /** Commit that the binary was built from; "" when it runs from source. */
@@ -22,7 +23,7 @@ export const processStatus: ProcessStatus = {
   version: formatFullVersion(buildDate),
   environment: readEnvironment,
   openFiles: countOpenFiles,
-  openFilesMax: readOpenFilesMax,
+  openFilesMax: () => readOpenFilesLimits().soft,
   cpuSeconds() {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1e6;
@@ -89,9 +90,4 @@ function countOpenFiles(): number {
   } catch {
     return -1;
   }
-}
-
-function readOpenFilesMax(): number {
-  const [, limit = -1] = /^Max open files\s+(\d+)/m.exec(readSystemFile("/proc/self/limits")) ?? [];
-  return Number(limit);
 }
