@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { makeTempPath } from "../../../kit/processes/temporary.ts";
 import { runZoon } from "../../../kit/processes/zoon.ts";
 
-const short = "--servers 1 --duration 200ms --warmup 0 --connections 1 --keys 1";
+const short = "--servers 1 --ops 20 --warmup 0 --connections 1 --keys 1";
 const secrets = "--set ssl.keyStore.password=hunter1 --vary ssl.trustStore.password=hunter2,hunter3";
 
 test.each(["", "--json --ticks", "--markdown", "--csv"])(
@@ -12,7 +12,7 @@ test.each(["", "--json --ticks", "--markdown", "--csv"])(
     const file = makeTempPath();
     const words = `bench ${short} ${secrets} ${format}`.trim().split(" ");
     const { code, out, err } = await runZoon([...words, "--html", file]);
-    expect(code, err).toBe(0);
+    expect(code, out + err).toBe(0);
     const page = readFileSync(file, "utf8");
     expect(out + err + page).not.toContain("hunter");
     // Markdown escapes the stars.
