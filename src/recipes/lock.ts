@@ -234,8 +234,10 @@ function noteWatching(lock: Lock): { readonly lock: Lock; readonly isWatched: bo
       [Symbol.asyncDispose]: () => watch()[Symbol.asyncDispose](),
     },
   };
-  // Printing an object reads its enumerable properties, and that is no watching.
-  Object.defineProperties(handle.lock, { held: { enumerable: false }, signal: { enumerable: false } });
+  // `JSON.stringify` would read `signal`, and printing the lock is no watching.
+  Object.defineProperty(handle.lock, "toJSON", {
+    value: () => ({ path: lock.path, token: lock.token, held: lock.held }),
+  });
   return handle;
 }
 

@@ -170,13 +170,21 @@ test.each<[string, (lock: Lock) => unknown]>([
 test.each<[string, (lock: Lock) => unknown]>([
   ["reads the token", ({ token }) => token],
   ["prints the lock as JSON", (lock) => JSON.stringify(lock)],
-  ["prints the fields of the lock", (lock) => Object.entries(lock)],
   ["inspects the lock", (lock) => Bun.inspect(lock)],
 ])("work that %s does not watch for a loss", (_, use) => {
   const { stage, deleteZnode, finish } = begin(makeMutex, use);
   deleteZnode();
   stage.pass(200);
   expect(finish()).toBe("deleted");
+});
+
+test("a copy of the lock has its signal", () => {
+  let copy: Lock | undefined;
+  const { stage, deleteZnode, finish } = begin(makeMutex, (lock) => copy = { ...lock });
+  deleteZnode();
+  stage.pass(200);
+  expect(finish()).toBe("done");
+  expect(copy?.signal.aborted).toBe(true);
 });
 
 test("work that has only seen that held is true does not watch for a loss", () => {
