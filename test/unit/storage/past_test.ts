@@ -5,13 +5,15 @@ import {
   findZxidAtTime,
   loadPast,
 } from "../../../cli/lib/server_data/look_back/past.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
+import type { TxnBody } from "../../../src/protocol/txn_types.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { MissingTxnsError } from "../../../src/storage/errors.ts";
 import { logName } from "../../../src/storage/file_names.ts";
 import { logHeader, zxidBeforeOffset } from "../../../src/storage/log/txn_log_format.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { MemoryDisk } from "../../kit/memory/memory_disk.ts";
-import { create, entryOf, makeTree } from "../../kit/storage/txns.ts";
+import { create, entryOf, makeTree, remove, setData } from "../../kit/storage/txns.ts";
 import {
   dirs,
   entryFor,
@@ -77,15 +79,56 @@ test("a snapshot with parts of later txns is not taken for a moment before them"
   });
 });
 
-test("a snapshot that does not tell its end is exact from the next snapshot on, or at the end of the logs", () => {
+test("a snapshot that does not tell its end is exact from its newest znode on", () => {
   const disk = diskWith({ "log.3": range(3, 8), "log.9": range(9, 12) });
   putSnapshot(disk, 2, 4, false);
-  putSnapshot(disk, 5, 7, false);
   putSnapshot(disk, 9, 11, false);
-  expect([3, 5, 6, 9, 10, 12].map((zxid) => newestAt(disk, zxid))).toEqual([null, 5, 6, 9, 10, 12]);
-  expect(findRecoverableRange({ disk, dirs }, makeTree())?.oldest.zxid).toBe(5);
-  for (const name of ["snapshot.2", "snapshot.5"]) disk.remove(`${dirs.snapshots}/${name}`);
-  expect([10, 12, Infinity].map((zxid) => newestAt(disk, zxid))).toEqual([null, 12, 12]);
+  expect([3, 4, 6, 9, 10, 12].map((zxid) => newestAt(disk, zxid))).toEqual([null, 4, 6, 9, 10, 12]);
+  expect(findRecoverableRange({ disk, dirs }, makeTree())?.oldest.zxid).toBe(4);
+  disk.remove(`${dirs.snapshots}/snapshot.2`);
+  expect([10, 11, 12, Infinity].map((zxid) => newestAt(disk, zxid))).toEqual([null, 11, 12, 12]);
+});
+
+const readOnly = [{ scheme: "world", id: "anyone", perms: 1 }];
+const setAcl: TxnBody = { type: OpCode.setACL, path: "/a/b", acl: readOnly, aversion: 1 };
+
+/**
+ * @param later The txns from zxid 3 on. The snapshot began before them.
+ * @param seen How many of them it has seen after it wrote `/a`.
+ * @returns The oldest zxid that the files can show.
+ */
+function findOldestBeside(later: readonly TxnBody[], seen: number, tail: Uint8Array = new Uint8Array(99)) {
+  const entries = [create("/a"), create("/a/b"), ...later].map((txn, at) => entryOf(txn, { zxid: at + 1 }));
+  const [disk, tree] = [diskWith({}), makeTree({ digestEnabled: false })];
+  for (const entry of entries.slice(0, 2 + seen)) tree.apply(entry, 0, entry.length, null, null);
+  tree.store.setPzxid(tree.store.findPath("/a"), 2);
+  tree.lastProcessedZxid = 2;
+  const options = { disk, directory: dirs.snapshots, tree, compression: "none", packer: null } as const;
+  writeSnapshotNow({ ...options, withLastZxid: false });
+  disk.put(`${dirs.logs}/log.3`, join(logHeader, ...entries.slice(2).map((entry) => record(entry)), tail));
+  return range(2, entries.length).find((zxid) => loadPast({ disk, dirs }, makeTree(), zxid));
+}
+
+test.each<[string, TxnBody]>([
+  ["a delete", remove("/a/b")],
+  ["a delete in a multi", { type: OpCode.multi, txns: [remove("/a/b")] } as TxnBody],
+  ["a set", setData("/a/b", "new", 1)],
+  ["a new ACL", setAcl],
+])("such a snapshot is not exact before %s that it has seen", (_, txn) => {
+  const later = [create("/c"), txn, create("/d")];
+  expect([0, 1, 2].map((seen) => findOldestBeside(later, seen))).toEqual([2, 3, 4]);
+});
+
+test("such a snapshot has not seen the delete of a znode that was created after it", () => {
+  expect(findOldestBeside([create("/c"), remove("/c"), remove("/a/b"), create("/a/b"), remove("/a/b")], 0))
+    .toBe(2);
+  expect(findOldestBeside([setAcl, remove("/a/b"), create("/a/b"), setAcl], 1)).toBe(3);
+});
+
+test("such a snapshot shows a moment before the damage in a log", () => {
+  const damaged = Buffer.from(record(entryFor(5)));
+  damaged[20] ^= 1;
+  expect(findOldestBeside([create("/c"), create("/d")], 0, join(damaged, record(entryFor(6))))).toBe(2);
 });
 
 test("a snapshot that the disk cannot read is left out", () => {

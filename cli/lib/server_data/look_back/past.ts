@@ -8,7 +8,6 @@
  * This reaches back as far as snapshots and logs were not purged. It changes nothing on the disk, so the
  * server may be running.
  */
-import { statSync } from "node:fs";
 import type { Disk } from "../../../../src/base/disk.ts";
 import { silentLogger } from "../../../../src/base/log.ts";
 import { txnTimeOf } from "../../../../src/protocol/txn.ts";
@@ -31,10 +30,8 @@ import {
   listCompleteSnapshots,
   loadSnapshot,
 } from "../../../../src/storage/snapshots/snapshot_reader.ts";
+import { findNewestTrace } from "./snapshot_traces.ts";
 import { findPlaceInLogs } from "./time_search.ts";
-
-/** How far a leader's clock, which dates the txns, may be ahead of the clock that dates the files, in ms. */
-const clockSkewMaxMs = 60_000;
 
 /** The location of a server's snapshots and txn logs. */
 export interface PastFiles {
@@ -133,26 +130,11 @@ function requireTxnsUpTo(recorded: Zxid, last: Zxid, dirs: DataDirs): void {
 function tryLoadSnapshot(files: PastFiles, snapshot: DatedFile, tree: DataTree): Zxid | null {
   try {
     const { digest, lastZxid } = loadSnapshot(files.disk, snapshot, tree);
-    return Math.max(snapshot.zxid, lastZxid ?? digest?.zxid ?? findLatestEnd(files, snapshot));
+    return Math.max(snapshot.zxid, lastZxid ?? digest?.zxid ?? findNewestTrace(files, tree));
   } catch (error) {
     if (isUnusable(error)) return null;
     throw error;
   }
-}
-
-/**
- * For a snapshot that does not name its last txn. It was complete when the next snapshot began, and when its
- * file was last written. It has no txn that the logs lack.
- *
- * @returns The newest txn that the snapshot may contain.
- */
-function findLatestEnd({ disk, dirs }: PastFiles, snapshot: DatedFile): Zxid {
-  // A server writes its first snapshot before it serves.
-  if (snapshot.zxid === 0) return 0;
-  const next = listByZxid(disk, dirs.snapshots, "snapshot").find(({ zxid }) => zxid > snapshot.zxid);
-  const writtenMs = statSync(snapshot.path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
-  const { zxid } = findPlaceInLogs(disk, listByZxid(disk, dirs.logs, "log"), writtenMs + clockSkewMaxMs);
-  return Math.min(next?.zxid ?? Infinity, zxid ?? 0);
 }
 
 /** @returns False if the log ends before `zxid`. @throws {CorruptLogError | DiskError} */
