@@ -65,7 +65,7 @@ export async function findNotRestored(
     {
       paths: missing,
       zxid: call.zxid,
-      text: "Other znodes have taken these paths, so the old data or ACL is not back",
+      text: "These znodes exist in another state, so the old data or ACL is not back",
     },
     {
       paths: [...new Set(superseded.map(({ path }) => path.slice(client.chroot.length) || "/"))],
