@@ -62,7 +62,7 @@ export async function runUndeleteDry(
     // A running application may take some of the paths meanwhile.
     isCoveredBy: (seen) => new Set(hashes).isSubsetOf(new Set(seen.split(","))),
     async apply(options) {
-      const planAgain = () => planUndelete(client, source, path, signal);
+      const planAgain = (written: ReadonlySet<string>) => planUndelete(client, source, path, signal, written);
       const done = await applyRestore(client, plan, { ...options, planAgain });
       for (const loss of await listLosses(client, done, source, path)) options.onLoss?.(loss);
     },
@@ -99,7 +99,8 @@ export async function runUndoDry(
           if (!found.has(roots[at])) {
             throw failure(`The logs show nothing that this delete removed from ${path}`);
           }
-          const makePlan = () => planUndelete(client, source, path, signal);
+          const makePlan = (written?: ReadonlySet<string>) =>
+            planUndelete(client, source, path, signal, written);
           const done = await applyRestore(client, await makePlan(), {
             ...options,
             planAgain: makePlan,
@@ -125,6 +126,7 @@ async function planUndelete(
   { old, mayRead }: Source,
   path: string,
   signal: AbortSignal,
+  written?: ReadonlySet<string>,
 ): Promise<RestorePlan> {
   const parents = await findMissingParents(client, path);
   const znodes = [...listWithParents(old, client.chroot, parents, path)];
@@ -133,7 +135,7 @@ async function planUndelete(
       "You lack permission to read some of the deleted znodes. Ask somebody who has it, or run zoon undelete on a server's machine.",
     );
   }
-  const plan = await planRestore(client, znodes, parents[0] ?? path, { existing: "fill", signal });
+  const plan = await planRestore(client, znodes, parents[0] ?? path, { existing: "fill", signal, written });
   await checkRestore(client, plan);
   return plan;
 }

@@ -170,12 +170,19 @@ export async function advanceCounters(
  */
 export async function planOvertakingCounters(
   client: ZooKeeper,
+  sources: readonly { readonly path: string; readonly znode: ZnodeContent }[],
   paths: readonly string[],
   signal: AbortSignal,
 ): Promise<Counter[]> {
+  const children = Map.groupBy(sources, ({ path }) => parentPath(path));
+  const oldCounters = new Map(
+    sources.map(({ path, znode }) => [path, znode.sequence ?? children.get(path)?.length ?? 0]),
+  );
   const ends = new Map<string, number>();
   for (const path of paths) {
     const [number, parent] = [Number(/\d{10}$/.exec(path)?.[0] ?? -1), parentPath(path)];
+    // A number that the old counter had not reached is just a part of the name.
+    if (number >= (oldCounters.get(parent) ?? 0)) continue;
     if (number >= (ends.get(parent) ?? 0)) ends.set(parent, number + 1);
   }
   const counters: Counter[] = [];

@@ -72,6 +72,8 @@ export interface PlanOptions {
   readonly refusesLockout?: boolean;
   /** True to read the data and ACLs of the znodes that the plan replaces or deletes, for display. */
   readonly isShown?: boolean;
+  /** Paths that an earlier plan of this command has completed. One that is missing now stays deleted. */
+  readonly written?: ReadonlySet<string>;
   /** Earlier operations of the transaction that the plan will join. */
   readonly pending?: PendingWrites;
   readonly signal: AbortSignal;
@@ -133,7 +135,7 @@ class Planner {
     this.#batches = createReadBatches(this.#client, sources.length);
     // Read the users before any other read is in flight.
     if (znodes.some(({ acl }) => acl.some(isAuthEntry))) this.#users = await this.#parents.readUsers();
-    let changes = await this.#listChanges(sources);
+    let changes = this.#leaveOutWritten(await this.#listChanges(sources));
     if (deleteOthers) this.#refuseEmptySource(znodes, changes);
     let refusal = this.#findLossAtRoot(sources, changes) ?? this.#findChildOfEphemeral(changes) ??
       this.#findLockout(changes);
@@ -172,6 +174,19 @@ class Planner {
     await this.#refuseUnreadableZnodes();
     const hasOthers = this.#options.pending !== undefined || this.#unmatchedChildren !== 0;
     return compared.flat().concat(deleteOthers && hasOthers ? await this.#planDeletes(sources) : []);
+  }
+
+  /** A consumer would get a queue's item twice. A parent is created again if another create needs it. */
+  #leaveOutWritten(changes: Change[]): Change[] {
+    const { written } = this.#options;
+    if (written === undefined) return changes;
+    const needed = new Set<string>();
+    return changes.toReversed().filter(({ action, path }) => {
+      if (action !== "create") return true;
+      if (written.has(path) && !needed.has(path)) return false;
+      needed.add(parentPath(path));
+      return true;
+    }).reverse();
   }
 
   /**

@@ -53,9 +53,10 @@ export async function restorePath(
   const { dryRun = false, json } = flags;
   const output = new LineOutput();
   if (dryRun) writeErr(`${describeDryRun(servers, client.chroot)}\n`);
-  const makePlan = () =>
+  const makePlan = (written?: ReadonlySet<string>) =>
     planRestore(client, znodes, first, {
       ...rules,
+      written,
       sourcePath: path,
       isShown: dryRun && !json,
       signal: new AbortController().signal,

@@ -34,7 +34,7 @@ export function readOldTree(tree: DataTree): OldZnodes {
 }
 
 export interface RestoreOptions
-  extends Pick<PlanOptions, "deleteOthers" | "sourcePath" | "isShown" | "onCompared" | "signal"> {
+  extends Pick<PlanOptions, "deleteOthers" | "sourcePath" | "isShown" | "onCompared" | "signal" | "written"> {
   readonly existing: "keep" | "fill" | "replace";
 }
 
@@ -109,7 +109,7 @@ export interface ApplyRestoreOptions extends ApplyOptions {
   readonly wasReviewed?: boolean;
   readonly remedy?: string;
   /** Makes a new plan if another client got in the way. Without it, the restore fails then. */
-  readonly planAgain?: () => Promise<RestorePlan>;
+  readonly planAgain?: (written: ReadonlySet<string>) => Promise<RestorePlan>;
 }
 
 /**
@@ -133,27 +133,41 @@ export async function applyRestore(
       return plan;
     } catch (error) {
       if (!(error instanceof ApplyError)) throw error;
-      const next = attempt < attemptsMax ? await planAfterRace(client, error, options) : null;
+      const done = earlier.concat(error.state.written);
+      const next = attempt < attemptsMax ? await planAfterRace(client, plan, error, done, options) : null;
       if (next === null) {
         throw await explainApply(client, error, { remedy, wasReviewed, earlier: earlier.filter(isWrite) });
       }
-      [plan, earlier] = [next, earlier.concat(error.state.written)];
+      [plan, earlier] = [next, done];
     }
   }
 }
 
-/** @returns Null if the apply has failed for another reason, or there is no new plan. */
+/**
+ * @param done The changes that all plans so far have completed.
+ * @returns Null if the apply has failed for another reason, or there is no new plan.
+ */
 async function planAfterRace(
   client: ZooKeeper,
-  { refusal, plan, state }: ApplyError,
+  plan: RestorePlan,
+  { refusal, state }: ApplyError,
+  done: readonly Change[],
   { planAgain, signal, onAdvanced = () => {} }: ApplyRestoreOptions,
 ): Promise<RestorePlan | null> {
   if (planAgain === undefined || refusal === null || describeRace(refusal) === null) return null;
   const missing = plan.changes.slice(state.done).filter(({ action }) => action === "create");
+  const written = done.filter((change) =>
+    change.action === "keep" ? !change.reason : change.action === "create"
+  );
   try {
-    const counters = await planOvertakingCounters(client, missing.map(({ path }) => path), signal);
+    const counters = await planOvertakingCounters(
+      client,
+      plan.sources,
+      missing.map(({ path }) => path),
+      signal,
+    );
     await advanceCounters(client, counters, signal, onAdvanced);
-    return await planAgain();
+    return await planAgain(new Set(written.map(({ path }) => path)));
   } catch (error) {
     // The error of the apply says what is written.
     if (error instanceof ZkError || error instanceof CliError) return null;

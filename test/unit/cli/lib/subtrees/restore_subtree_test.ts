@@ -290,3 +290,31 @@ test("an undelete overtakes a producer that takes another old name after each pl
   expect((await zk.getData(`/queue${name(19)}`)).text).toBe("old");
   expect((await zk.getData(`/queue${name(20)}`)).text).toBe("new");
 });
+
+test("a new plan does not bring back what a consumer has taken since the first plan wrote it", async () => {
+  const large = "x".repeat(700_000);
+  const znodes = [znode("", ""), znode("/item", large), znode("/box", ""), znode("/box/next", large)];
+  znodes.push(znode("/config", "old"));
+  const fill: RestoreOptions = { ...keep, existing: "fill" };
+  const planAgain = (written?: ReadonlySet<string>) => planRestore(zk, znodes, "/busy", { ...fill, written });
+  let application: Promise<unknown> | undefined;
+  await applyRestore(zk, await planAgain(), {
+    ...fill,
+    planAgain,
+    onWritten: () =>
+      application ??= zk.multi().delete("/busy/item").delete("/busy/box").create("/busy/config").commit(),
+  });
+  await application;
+  expect((await zk.getChildren("/busy")).children.toSorted()).toEqual(["box", "config"]);
+  expect((await zk.getData("/busy/box/next")).text).toBe(large);
+});
+
+test("an undelete advances no counter for a number that the counter has never given", async () => {
+  const znodes = [znode("", ""), znode("/config", "old"), znode("/user-0000004711", "old")];
+  await zk.create("/users");
+  const planAgain = () => planRestore(zk, znodes, "/users", { ...keep, existing: "fill" });
+  const plan = await planAgain();
+  await zk.create("/users/config", "old");
+  await applyRestore(zk, plan, { ...keep, planAgain });
+  expect((await zk.exists("/users"))?.cversion).toBe(2);
+});
