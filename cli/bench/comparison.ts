@@ -15,7 +15,7 @@ import { computePauseDoubt } from "./outage.ts";
 import { appendVerb, getSubject, type Named } from "./report/names.ts";
 import { formatRatio } from "./report/numbers.ts";
 import { countStale, listRows, type SavedResult, type SavedRun } from "./saved_run.ts";
-import { chooseSiteRequests } from "./site_comparison.ts";
+import { chooseSiteRequests, estimateSlowestSiteSeries } from "./site_comparison.ts";
 import { computeSpread, meanOf, medianOf, splitEvenly, type Spread } from "./statistics.ts";
 
 /** How variants are compared. */
@@ -200,7 +200,7 @@ function comparePair(
     const { low, high, ...rest } = hasParts
       ? estimateFromRuns(ratio, series, {
         unfairness: computeCpuBias(a, b),
-        middleOf: isLatency ? medianOf : meanOf,
+        middleOf: isDurationFigure(figure) ? medianOf : meanOf,
         count,
         runMs: roundMs * a.length,
       })
@@ -315,8 +315,9 @@ function describeTie(
   return `The bench cannot tell ${b} from ${a}${basis && ` by ${basis}`}${between}.`;
 }
 
-/** @returns The rate or the median latency over time; nothing for a figure of a whole round. */
+/** @returns The rate or the median latency over time; nothing for most figures of a whole round. */
 function readSeries(result: SavedResult, figure: Method["figure"], operation = "all"): number[] {
+  if (figure === "slowestSiteMs") return estimateSlowestSiteSeries(result);
   if (figure !== "p50Ms") return isRoundFigure(figure) ? [] : result.ratesPerSecond;
   if (operation === "all") return result.timeline?.p50Ms.filter((ms) => ms !== null) ?? [];
   return result.operations.find((each) => each.operation === operation)?.mediansMs ?? [];

@@ -151,10 +151,10 @@ describe("each server", () => {
 describe("a report with sites", () => {
   const facts = [1, 2, 3, 4].map((id) => ({ server: `a:${id}` }));
 
-  /** A write takes 1 ms at servers 1 and 2, and 64 ms at the others. */
-  async function measure(words: string) {
+  /** A write takes 1 ms at servers 1 and 2, and `farMs` at the others. */
+  async function measure(words: string, farMs = 64) {
     const question = ask(`--network-delay 63ms --mix set --duration 1s --connections 4 ${words}`);
-    const servers = [1, 1, 64, 64].map((writeMs) => ({ serviceMs: 0, writeMs }));
+    const servers = [1, 1, farMs, farMs].map((writeMs) => ({ serviceMs: 0, writeMs }));
     const rounds = [];
     for (const { load } of question.variants) {
       const outcome = await measureVirtualRound("set", { ...load, warmUpMs: 0 }, servers);
@@ -235,6 +235,10 @@ describe("a report with sites", () => {
       condition: { text: "read:p99<5ms" },
     }],
     ["--servers 3+2 --vary preferredLeaders=1,5", { figure: "slowestSiteMs" }],
+    ["--servers 3+2 --observers 0,2", { figure: "slowestSiteMs" }],
+    // The clients are in the same places on both sides, and the slowest site would hide what the others lose.
+    ["--servers 3+2 --fsync-delay 0,2ms", { figure: "opsPerSecond" }],
+    ["--servers 3+2 --vary forceSync=no,yes --rate 9 --goal p99<5ms", { figure: "p50Ms" }],
     ["--servers 3+2,2+3 --goal p99<5ms", { figure: "highestRate" }],
     ["--servers 3+2,2+3 --mix lock", { figure: "opsPerSecond" }],
     ["--servers 3+2 --connections 5,50", { figure: "opsPerSecond" }],
@@ -284,6 +288,17 @@ describe("a report with sites", () => {
     expect(out).toMatch(/^ +2\+2 servers +4 servers\nops\/s .*\nslowest site p50 ms +64.0 +64.0$/m);
     expect(out).toMatch(/^server A +a:3: site 2, .*writes p50 64.0 ms/m);
   });
+
+  test.each([[64, 0], [96, 1]])(
+    "that was saved is judged by --fail-if-slower: %d ms against 64 ms in the slowest site ends with %d",
+    async (farMs, exitCode) => {
+      const files = [makeTempPath(), makeTempPath()];
+      writeFileSync(files[0], JSON.stringify((await measure("--servers 2+2 --duration 3s")).json));
+      writeFileSync(files[1], JSON.stringify((await measure("--servers 2+1+1 --duration 3s", farMs)).json));
+      const { code, out } = await runInVirtualTime(`compare ${files.join(" ")} --fail-if-slower 20%`);
+      expect(code, out).toBe(exitCode);
+    },
+  );
 
   test.each([
     [[2, 1], []],
