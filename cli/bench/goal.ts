@@ -77,6 +77,7 @@ export function judgeAgainstGoal(
       passed: lost === 0,
       text: lost === 0 ? `No ${kept} was lost` : `Clients lost ${formatCount(lost, kept)}`,
     },
+    ...outcome.cacheProblem === null ? [] : [{ passed: false, text: outcome.cacheProblem }],
   ];
   return { passed: !outcome.isStopped && lines.every(({ passed }) => passed), lines };
 }

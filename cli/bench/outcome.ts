@@ -1,3 +1,4 @@
+import { formatCount } from "../lib/kit/text/quantities.ts";
 import type { CacheCheck } from "./load/caches.ts";
 import { type OperationName, operationNames, tagOf } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
@@ -122,6 +123,15 @@ export class Outcome {
       for (const [name, count] of Object.entries(errors)) this.refreshes.addError(name, count);
       this.uncheckedCaches += unchecked;
     }
+  }
+
+  /** Why the check of the caches is not complete; null if it is, or if there was none. */
+  get cacheProblem(): string | null {
+    const { failed, errors } = this.refreshes;
+    if (failed > 0) return `${formatCount(failed, "request")} of caches failed (${Object.keys(errors)})`;
+    if (this.uncheckedCaches === 0) return null;
+    const caches = formatCount(this.uncheckedCaches, "cache");
+    return `${caches} could not be compared: the servers did not answer in time`;
   }
 
   /** The operations that had requests, in the order of their names. */

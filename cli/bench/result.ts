@@ -124,9 +124,11 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   };
 }
 
-function measureRefreshes({ refreshes, measuredMs, stale }: Outcome) {
+function measureRefreshes({ refreshes, measuredMs, stale, cacheProblem }: Outcome) {
   const { opsPerSecond: perSecond, ...figures } = measureRequests(refreshes, measuredMs);
-  return { perSecond, ...figures, errors: refreshes.errors, stale };
+  // 0 says that each cache was compared.
+  const known = stale === 0 && cacheProblem !== null ? null : stale;
+  return { perSecond, ...figures, errors: refreshes.errors, stale: known };
 }
 
 /** CPU use by consumer; 1 is one core. `others` includes servers on this machine if `servers` is null. */
@@ -177,13 +179,9 @@ function findProblem(outcome: Outcome, all: Tally): string | null {
     return `no request succeeded in its last ${formatSeconds(silenceMs)}`;
   }
   const { NOTANSWERED: unanswered } = all.errors;
-  if (unanswered !== undefined) return `${formatCount(unanswered, "request")} got no reply`;
-  const { refreshes: { failed, errors }, uncheckedCaches } = outcome;
-  if (failed > 0) {
-    return `the servers refused ${formatCount(failed, "request")} of caches (${Object.keys(errors)})`;
-  }
-  if (uncheckedCaches === 0) return null;
-  return `${formatCount(uncheckedCaches, "cache")} could not be compared: the servers did not answer in time`;
+  return unanswered === undefined
+    ? outcome.cacheProblem
+    : `${formatCount(unanswered, "request")} got no reply`;
 }
 
 function listServiceRemarks(outcome: Outcome, all: Tally): Remark[] {

@@ -17,7 +17,7 @@ import type { BenchPlan } from "./plan.ts";
 import type { RequestFields } from "./request_fields.ts";
 
 /** Tags of a cache's requests. They lie between those of the operations and that of auxiliary requests. */
-const tags = { read: 252, other: 253, compare: 254 };
+const tags = { read: 251, setWatches: 252, sync: 253, compare: 254 };
 /** Keeps a setWatches request far below `jute.maxbuffer`. */
 const pathsPerRequest = 500;
 /** A cache's requests have no latency, so they have no start. */
@@ -56,6 +56,10 @@ export class Cache {
   readonly #reading = new Deque<number>();
   /** The versions that the server has reported since {@link compare}; null before that call. */
   #serverVersions: number[] | null = null;
+  /** The cache has got all events up to this zxid. It is updated when the connection is lost. */
+  #seenZxid = 0;
+  /** The setWatches requests since the last reconnect that have no reply. */
+  #setWatchesLeft = 0;
 
   constructor(connection: BenchConnection, host: CacheHost) {
     this.#connection = connection;
@@ -94,7 +98,7 @@ export class Cache {
     this.#serverVersions = [];
     const connection = this.#connection;
     if (!connection.isOpen) return;
-    this.#beginRequest(OpCode.sync, tags.other).string(this.#host.plan.root);
+    this.#beginRequest(OpCode.sync, tags.sync).string(this.#host.plan.root);
     connection.endRequest();
     for (const entry of this.#states.keys()) this.#queueKeyRequest(OpCode.exists, tags.compare, entry);
     connection.flush();
@@ -114,6 +118,7 @@ export class Cache {
     this.inFlight--;
     if (!isOk) host.errors[errorName(code)] = (host.errors[errorName(code)] ?? 0) + 1;
     if (tag === tags.compare) this.#serverVersions!.push(isOk ? readVersion(bytes, end) : -1);
+    if (tag === tags.setWatches) this.#setWatchesLeft--;
     if (tag !== tags.read) return;
     const entry = this.#reading.shift()!;
     this.#states[entry] = isOk ? State.watched : State.refused;
@@ -125,7 +130,9 @@ export class Cache {
 
   onLost(): void {
     while (this.#reading.length > 0) this.#states[this.#reading.shift()!] = State.unread;
-    this.inFlight = 0;
+    // The reply to one setWatches has a newer zxid, though the events for the keys of the next are missing.
+    if (this.#setWatchesLeft === 0) this.#seenZxid = this.#connection.lastZxid;
+    this.inFlight = this.#setWatchesLeft = 0;
   }
 
   /** A new session has no watches. */
@@ -141,8 +148,9 @@ export class Cache {
   }
 
   #setWatches(entries: readonly number[]): void {
-    const out = this.#beginRequest(OpCode.setWatches, tags.other);
-    out.longNumber(this.#connection.lastZxid);
+    const out = this.#beginRequest(OpCode.setWatches, tags.setWatches);
+    out.longNumber(this.#seenZxid);
+    this.#setWatchesLeft++;
     out.int(entries.length);
     for (const entry of entries) this.#host.fields.writeKey(out, this.#getKey(entry));
     // There are no watches of exists and of getChildren.

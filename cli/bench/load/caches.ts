@@ -56,8 +56,11 @@ export class Caches implements CacheHost {
 
   /** @throws {Error} The servers refuse a read, or are too slow. */
   async fill(): Promise<void> {
-    const isFilled = await this.#runInTurns((cache) => cache.fill());
-    const refused = sumOf(Object.values(this.errors));
+    const countRefused = () => sumOf(Object.values(this.errors));
+    const isFilled = await this.#runInTurns((cache) => {
+      if (countRefused() === 0) cache.fill();
+    });
+    const refused = countRefused();
     if (refused > 0) {
       throw new Error(
         `the servers refused ${formatCount(refused, "read")} with a watch (${Object.keys(this.errors)}). ` +

@@ -23,6 +23,8 @@ export interface VirtualServer {
   eventMs?(number: number): number;
   /** If true, it answers setWatches without doing anything. */
   readonly ignoresSetWatches?: boolean;
+  /** If true, it closes a connection when it has answered one setWatches. */
+  readonly closesAfterSetWatches?: boolean;
 }
 
 export interface Session {
@@ -152,6 +154,7 @@ export class VirtualServers {
         this.#needsTurn ||= op === OpCode.createSession;
         if (op !== OpCode.createSession) this.#tree.serve(new JuteReader(bytes), client);
         else send(new ByteWriter().int(0).int(60_000).long(1).buffer(new Uint8Array(16)).bool(false));
+        if (op === OpCode.setWatches && session.server.closesAfterSetWatches) close();
       });
     };
     const raw = {

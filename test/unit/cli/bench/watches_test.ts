@@ -17,6 +17,7 @@ import { measureVirtualRound } from "./_virtual_round.ts";
 import { runVirtually } from "./_virtual_run.ts";
 import type { VirtualServer } from "./_virtual_servers.ts";
 
+const serverC = "127.0.0.1:3";
 const server = { serviceMs: 0, readMs: 2, writeMs: 8 };
 /** Each key has 5 watchers, so there are 500 refreshes a second. Each takes a write and a read: 10 ms. */
 const load = "--connections 10 --keys 1k --watches 500 --mix set --rate 100 --warmup 200ms --duration 1s";
@@ -145,6 +146,27 @@ describe("the check at the end", () => {
     const { code, result, report } = await measure(load, { hangsMs: [1201, 1e9] });
     expect([code, result.problem]).toEqual([1, expect.stringMatching(/^10 caches could not be compared/)]);
     expect(report.answer).not.toContain("No cache was stale at the end.");
+    expect(result.refreshes!.stale).toBeNull();
+  });
+
+  test("lets no step of a search meet the goal if the servers stop answering before it", async () => {
+    const words = "--connections 2 --watches 100 --mix set --goal p50<20ms --duration 200ms --warmup 0";
+    const { code, report } = await measure(words, { serviceMs: 0.5, hangsMs: [230, 1e9] });
+    expect([code, report.answer.at(-1)]).toEqual([
+      1,
+      expect.stringContaining("No rate that was tried meets"),
+    ]);
+  });
+
+  test("blames no server if a connection is lost again between two of its setWatches", async () => {
+    const words = `${load} --watches 1k --rate 1k --in-flight 10 -s ${serverA},${serverB},${serverC}`;
+    const { refreshes, result } = await measure(
+      words,
+      { closesAtMs: 1100 },
+      { closesAfterSetWatches: true },
+      {},
+    );
+    expect([refreshes.stale, result.lostConnections]).toEqual([0, 8]);
   });
 });
 
