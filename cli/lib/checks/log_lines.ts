@@ -11,8 +11,14 @@ export type LogLevel = "info" | "warn" | "error";
 
 /** The first such word of a line is its level. In JSON it may have small letters, and be quoted twice. */
 const levelPattern = /\b(TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b|"level\\?":\\?"(debug|info|warn|error)/;
-/** A start that fails ends with such a line, which has no level. */
-const lastWords = /(?:^|[\s"])zoon: (?!ready)/;
+/** Lines without a level word. The first pattern that matches gives the level. */
+const plainLines: readonly (readonly [RegExp, LogLevel])[] = [
+  // A container with a supplied zoo.cfg prints the second text at each start.
+  [/zoon: (?:ready|.* exists, so the variables)/, "info"],
+  [/zoon: warning: /, "warn"],
+  // A start that fails ends with such a line: Zoon's, or the JVM's.
+  [/(?:^|[\s"])(?:zoon: |Exception in thread )/, "error"],
+];
 /** The audit log has the level ERROR for each request that fails. That is no fault of the server. */
 const failedRequest = /\bresult\W{1,5}failure/;
 
@@ -21,7 +27,7 @@ export function readLogLevel(line: string): LogLevel | undefined {
   const [, word, inJson] = levelPattern.exec(line) ?? [];
   switch ((word ?? inJson)?.toLowerCase()) {
     case undefined:
-      return lastWords.test(line) ? "error" : undefined;
+      return plainLines.find(([pattern]) => pattern.test(line))?.[1];
     case "error":
     case "fatal":
       return failedRequest.test(line) ? "info" : "error";

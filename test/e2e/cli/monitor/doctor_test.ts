@@ -10,14 +10,15 @@ import {
   writeFileSync,
 } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
+import { userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { checkLog } from "../../../../cli/lib/checks/log_checks.ts";
 import { connect } from "../../../../mod.ts";
 import { freePort } from "../../../../src/local_ensemble/free_port.ts";
 import { failure } from "../../../kit/failure.ts";
-import { startServer } from "../../../kit/processes/server.ts";
-import { makeTempPath } from "../../../kit/processes/temporary.ts";
+import { readyPattern, startServer } from "../../../kit/processes/server.ts";
+import { makeTempDir, makeTempPath } from "../../../kit/processes/temporary.ts";
 import { until } from "../../../kit/wait.ts";
 import { runProcess } from "../../../kit/processes/process.ts";
 import { runZoon, startZoon, zoonBinary } from "../../../kit/processes/zoon.ts";
@@ -192,6 +193,17 @@ test.each(["-", "/dev/stdin"])(
     expect((await runZoon(["doctor", "--log", name], { input: "" })).code).toBe(1);
   },
 );
+
+test("a container's notice of its supplied zoo.cfg is no error in its log", async () => {
+  const root = makeTempDir();
+  writeFileSync(join(root, "zoo.cfg"), `dataDir=${root}\nclientPort=0\nclientPortAddress=127.0.0.1\n`);
+  const run = startZoon("container", { env: { ZOO_CONF_DIR: root, ZOO_USER: userInfo().username } });
+  await run.line(readyPattern);
+  await run.stop();
+  expect(run.err).toContain(`zoon: ${root}/zoo.cfg exists`);
+  const { out } = await runZoon("doctor --log -", { input: run.err });
+  expect(out).not.toContain("logged errors");
+});
 
 test("a zoo.cfg may come from a pipe, although commands read it several times", async () => {
   await using server = await startServer();

@@ -50,6 +50,8 @@ test.each([
   ["warning", "Jan 10 06:09:16 zk1 zoon[7]: zoon: The header is cut short"],
   ["warning", '{"time":"2027-01-10T06:09:16.710Z","level":"error","message":"No"}'],
   ["warning", "2027-01-10 06:09:16,710 [myid:1] - ERROR [main:QuorumPeerMain@99] - Invalid config"],
+  ["warning", 'Exception in thread "main" java.lang.NoClassDefFoundError: org/apache/log4j/Logger'],
+  ["note", "zoon: warning: --set snapCount is given more than once, and only the last value counts"],
   ["note", "Jan 10 06:09:16 zk1 zoon[7]: WARN  This server is not serving clients reason=ERROR"],
   ["note", "[2027-01-10 06:09:16,710] WARN Cannot open channel to 2"],
 ])("a line that no sign explains is a %s, and the last one is quoted: %s", async (severity, line) => {
