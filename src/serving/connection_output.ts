@@ -4,7 +4,7 @@ import type { Socket } from "../base/network.ts";
 import { type JuteWriter, setLongNumber } from "../jute/writer.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { type ConnectResponse, encodeConnectResponse } from "../protocol/connect.ts";
-import { isApacheOpCode } from "../protocol/op_code.ts";
+import { isApacheOpCode, OpCode } from "../protocol/op_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ClientHub } from "./client_hub.ts";
 import type { ClientMemory } from "./client_memory.ts";
@@ -49,6 +49,8 @@ export class ConnectionOutput {
   #eventBytes = 0;
   /** True while a reply is being sent in portions. */
   #holdsEvents = false;
+  /** False once the client has sent a request that Apache's clients cannot send. */
+  #mayBeApacheClient = true;
 
   constructor(
     connection: Flushable,
@@ -178,8 +180,9 @@ export class ConnectionOutput {
     const bytes = out.sizeFrom(at) - 4 + laterBytes;
     out.intAt(at, bytes);
     this.#slice.addCost(bytes);
-    // Operators compare this figure with the limit of Apache's clients.
-    if (isApacheOpCode(code)) metrics.clientResponseSize.record(bytes);
+    // Operators compare this figure with the limit of Apache's clients. Other clients fill larger multiReads.
+    if (!isApacheOpCode(code)) this.#mayBeApacheClient = false;
+    else if (code !== OpCode.multiRead || this.#mayBeApacheClient) metrics.clientResponseSize.record(bytes);
     metrics.responseBytes.add(bytes);
     metrics.requestLatency.record(latencyMs);
     metrics.ops.count(code);

@@ -205,6 +205,25 @@ test("a container's notice of its supplied zoo.cfg is no error in its log", asyn
   expect(out).not.toContain("logged errors");
 });
 
+test("an export of znodes of mixed sizes causes no warning of a large reply", async () => {
+  await using server = await startServer({ cfg: null, flags: ["--four-letter-words", "*"] });
+  const hosts = `127.0.0.1:${server.port}`;
+  await using client = await connect(hosts);
+  await client.create("/p", "");
+  const paths = Array.from({ length: 300 }, (_, at) => `/p/${1000 + at}`);
+  const isLarge = (at: number) => at >= 10 && at < 50;
+  await Promise.all(paths.map((path, at) => client.create(path, "x".repeat(isLarge(at) ? 100_000 : 1))));
+  const warnsOfReply = async () =>
+    (await doctor("-s", hosts, "--timeout", "30s")).findings.some(({ seen }) =>
+      seen.includes("largest reply")
+    );
+  expect((await runZoon(["shell", "-s", hosts, "export", "/p"])).code).toBe(0);
+  expect(await warnsOfReply()).toBe(false);
+  // Apache's Java client can send this request, and would refuse its reply.
+  await client.multiRead(paths.slice(0, 50).map((path) => ({ op: "getData", path })));
+  expect(await warnsOfReply()).toBe(true);
+});
+
 test("a zoo.cfg may come from a pipe, although commands read it several times", async () => {
   await using server = await startServer();
   const env = { CFG: `dataDir=${makeTempPath()}\nclientPort=${server.port}`, ZOON: zoonBinary };
