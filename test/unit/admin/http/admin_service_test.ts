@@ -194,7 +194,7 @@ describe("/commands", () => {
         path: `/commands/${name}`,
         method,
         headers,
-        body: '{"percentage": 5, "session_id": 1}',
+        body: '{"percentage": 5, "session_id": "0x1"}',
       };
       const { status, body } = await new Promise<AdminReply>((done) => send(question, done));
       return [status, body.includes(field)];
