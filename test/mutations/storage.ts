@@ -8,7 +8,7 @@ export const storage: readonly Mutation[] = [
       "",
     ],
     "a purge precedes each snapshot, also on an empty volume": [
-      "    if (makesRoom && !(yield* isShortOfSpace(dirs))) return;\n",
+      " || !(yield* isShortOfSpace(dirs))",
       "",
     ],
   }),

@@ -275,7 +275,14 @@ export class Snapshotter {
     const { purge, isServing, queue } = this.#options;
     if (!mayPurgeEarly(purge) || !isServing()) return;
     this.#isPurgeWanted = true;
-    queue.add(this.#purges.addAndWait(this.#purge(purge, true)), (error) => this.#logPurgeError(error));
+    queue.add(this.#purgeIfShortOfSpace(purge), (error) => this.#logPurgeError(error));
+  }
+
+  /** With enough space, a snapshot does not wait for a purge that is still running. */
+  *#purgeIfShortOfSpace(config: PurgeConfig): DiskWork {
+    const { dirs } = this.#options;
+    if ((yield* areOldFilesKept(dirs, config)) || !(yield* isShortOfSpace(dirs))) return;
+    yield* this.#purges.addAndWait(this.#purge(config, true));
   }
 
   #logPurgeError(error: Error | null): void {
@@ -287,7 +294,6 @@ export class Snapshotter {
   *#purge(config: PurgeConfig, makesRoom: boolean): DiskWork {
     const { dirs, logger } = this.#options;
     if (yield* areOldFilesKept(dirs, config)) return;
-    if (makesRoom && !(yield* isShortOfSpace(dirs))) return;
     const rules = { ...this.#makePurgeRules(config), makesRoom };
     const { length: files } = yield* purgeFiles(dirs, rules, () => this.#isPurgeWanted);
     if (files === 0) return;

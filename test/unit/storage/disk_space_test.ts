@@ -169,6 +169,17 @@ describe("a small volume", () => {
     expect([server.disk.exists(redundant), server.disk.exists(`${other}/log.1`)]).toEqual([false, true]);
   });
 
+  test("with room gets its snapshot while the hourly purge hangs", () => {
+    const server = new Server(2 * mb).start().takeSnapshots(5).write(1);
+    const { disk, open: { database: { snapshots } } } = server;
+    disk.defers = "all";
+    snapshots.purge({ keepSnapshots: 3, everyMs: 3_600_000 });
+    snapshots.take();
+    // The purge's first call stays at the head of the queue.
+    while (disk.laterCount > 1) disk.runLater(1);
+    expect([server.snapshots, snapshots.isWriting]).toEqual([6, false]);
+  });
+
   test("gets its snapshot even if the purge fails", () => {
     const server = new Server(2 * mb).start().takeSnapshots(5);
     server.disk.volumeBytes = server.disk.usedBytes;
