@@ -28,6 +28,12 @@ const headlines = [
   ["writes per second, 48 clients, slow disk", "set, 48 clients", 4, rate],
   ["writes per second, 1 client", "set, 1 client", 1, rate],
   ["time of a write at a follower, servers 2 ms apart", "a write at a follower, ms", 1, time],
+  [
+    "time from a write until a watcher has read it, p99, 2,000 clients",
+    "from a set to a watcher's read, p99, ms",
+    1,
+    time,
+  ],
   ["memory of a server with a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, size],
   ["time to start three servers", "three servers: start to ready, ms", 1, time],
   [

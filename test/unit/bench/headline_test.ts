@@ -11,6 +11,7 @@ Zoon 1.2.3 on Bun 1.4.5; Apache ZooKeeper 3.9.7 on Java 17.0.15.
 | set, 48 clients | 16,000 | 7,500 | 2.3× (1.9 to 2.4) | 9,500 | 7,000 | 1.5× (1.3 to 1.6) |
 | set, 1 client | 1,200 | 1,200 | tie (0.92 to 1.1) | 320 | 320 | 1.1× |
 | a write at a follower, ms | 2.6 | 5.1 | 0.50× (0.48 to 0.52) | 31 | 62 | 0.51× |
+| from a set to a watcher's read, p99, ms | 12 | 95 | 0.13× (0.11 to 0.15) |
 | three servers: start to ready, ms | 280 | 2,200 | 0.14× (0.12 to 0.15) |
 | shell: one get, ms | 52 | 630 | 0.080× (0.078 to 0.10) |
 | memory with 1,000,000 znodes of 100 bytes, MB | 270 | 1,100 | 0.24× |
@@ -32,6 +33,7 @@ test("the table has the figures and the ratios of the first run, without their r
     "| writes per second, 48 clients, slow disk | 9,500 | 7,000 | 1.5× more |",
     "| writes per second, 1 client | 1,200 | 1,200 | tie |",
     "| time of a write at a follower, servers 2 ms apart | 2.6 ms | 5.1 ms | 2.0× faster |",
+    "| time from a write until a watcher has read it, p99, 2,000 clients | 12 ms | 95 ms | 7.7× faster |",
     "| memory of a server with a million znodes | 270 MB | 1,100 MB | 4.2× less |",
     "| time to start three servers | 280 ms | 2,200 ms | 7.1× faster |",
     "| time without writes after `kill -9` of the leader | 37 ms | 680 ms | 20× faster |",
