@@ -66,7 +66,11 @@ export function playWithFaults(seed: number, play: Play, options: ChaosOptions =
     ...options.changes,
   });
   const clockSpread = Math.min(drawn.clockSpread, clockSpreadMax);
-  const parameters = { ...drawn, clockSpread, faults: { ...drawn.faults, crowd: 0, badMemory: 0 } };
+  const parameters = {
+    ...drawn,
+    clockSpread,
+    faults: { ...drawn.faults, crowd: 0, badMemory: 0, endHeldSession: 0 },
+  };
   const ensemble = new SimEnsemble(parameters);
   const note = (text: string) => options.trace?.(`${ensemble.nowMs.toFixed(1).padStart(9)} ${text}`);
   const world = new ChaosWorld(ensemble, note);

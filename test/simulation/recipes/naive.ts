@@ -148,6 +148,6 @@ export const naivePlays: Readonly<
     breaks: "Exclusion",
     seed: 315,
   },
-  "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 4 },
+  "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 14 },
   "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 155 },
 };
