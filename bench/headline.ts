@@ -65,9 +65,15 @@ export function formatHeadline(performance: string): string {
     const [zoon, apache, ratio] = row.slice(column);
     return [title, zoon + kind.unit, apache + kind.unit, describeRatio(ratio, kind)];
   });
-  const run = /(\d+ cores \(.*\)), .*\n(Zoon \S+) on .*Apache ZooKeeper (\d+\.\d+)/.exec(performance);
+  const run = /(\d+ cores \(.*\)), .*\nZoon \S+ on .*Apache ZooKeeper (\d+\.\d+)/.exec(performance);
   if (run === null) throw new Error("docs/performance.md does not name the machine and the versions");
-  const [, machine, zoon, apache] = run;
+  const [, machine, apache] = run;
+  // One table can be measured alone, with a later release.
+  const releases = new Set(headlines.map(([, measure]) => {
+    const above = performance.slice(0, performance.indexOf(`| ${measure} `));
+    return above.match(/(?<=^Zoon )\S+(?= on )/gm)?.at(-1);
+  }));
+  const zoon = `Zoon ${[...releases].sort().join(" and ")}`;
   const cores = machine.replace(/\((R|TM)\)| Processor/g, "");
   const hasTie = figures.some((row) => row.includes("tie"));
   const tie = hasTie ? "\nA _tie_ means that neither was clearly ahead in every round." : "";
