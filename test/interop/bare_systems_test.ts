@@ -107,12 +107,13 @@ describe("with musl and only BusyBox", () => {
   });
 
   test("on a terminal, zoon lock lets a script without #! read, clean up after SIGTERM, and set the exit code", async () => {
+    // The job waits without a child: if SIGTERM ended one, the shell would print "Terminated".
     const job = `
       trap 'echo cleaning up; exit 7' TERM
       read name
       echo "hello $name"
       kill "$(cat lock.pid)"
-      while :; do sleep 0.05; done`;
+      while :; do :; done`;
     writeFileSync(join(root, "usr/local/bin/job"), job, { mode: 0o755 });
     // `setsid -c` makes it the controlling terminal, as a login does.
     const lock = `setsid -c sh -c 'echo $$ > lock.pid; exec zoon lock /lock -- job' || echo "exit code $?"`;
