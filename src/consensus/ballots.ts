@@ -25,7 +25,7 @@ export interface Ballots {
    * True if any absent voter has weight. Voters with weight 0 cannot affect the result, so they are ignored.
    */
   readonly isAnyAbsent: boolean;
-  /** The vote with the best data in the latest round. */
+  /** The vote with the best data in the latest round. Never one for a server without weight. */
   readonly best: Vote | null;
   /**
    * The time from which the votes can be trusted to be current, monotonic ms. Over a new connection an Apache
@@ -54,6 +54,8 @@ export function countBallots({ membership, heard }: ElectionInput, votes: Votes)
     // Skip servers that already have a leader: this server may refuse that leader.
     if (vote.state !== "LOOKING") continue;
     if (abstains(vote) || vote.leader === membership.self || !tellsOfData(vote)) continue;
+    // No candidate would adopt this vote, and a server that has cast it cannot take it back in this round.
+    if (weightOf(vote.leader) === 0) continue;
     const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||
       (vote.electionEpoch === best.electionEpoch && beats(vote, best, weightOf));
     if (isBetter) best = copyVote(vote);

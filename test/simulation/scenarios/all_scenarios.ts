@@ -88,6 +88,7 @@ import {
 import { upgradedThenReadOnly } from "./upgraded_then_read_only.ts";
 import { twoDamagedOfThree, weakServersWait } from "./weak_servers_wait.ts";
 import { weightlessAhead } from "./weightless_ahead.ts";
+import { weightlessHeardFirst } from "./weightless_heard_first.ts";
 import { wildcardMembers } from "./wildcard_members.ts";
 import { workersKeepThePort } from "./workers_keep_the_port.ts";
 import { zookeeper1653, zookeeper2354 } from "./zookeeper_1653.ts";
@@ -186,6 +187,7 @@ export const scenarios: readonly Scenario[] = [
   upgradedThenReadOnly,
   weakServersWait,
   weightlessAhead,
+  weightlessHeardFirst,
   wildcardMembers,
   workersKeepThePort,
   ...unnoticedElections,

@@ -59,7 +59,7 @@ const leads = { state: "LEADING" } as const;
 
 /** The answer has: the candidacy; whom it refuses, or votesFor; the cause and the steps of the advice. */
 type Row = [what: string, own: DataSummary, heard: Event[], answer: string, changes?: Changes];
-type Changes = Partial<ElectionInput & Progress & { voters: number[] }>;
+type Changes = Partial<ElectionInput & Progress & { voters: number[]; weightless: number }>;
 
 // deno-fmt-ignore
 const table: Row[] = [
@@ -92,6 +92,7 @@ const table: Row[] = [
   ["an empty server beside one whole one", empty, beside(whole), "lacks data; missing servers: start 3, else initialize 1"],
   ["the same with initialize", dataOf("", { isDeclaredNew: true }), beside(whole), "lacks data; votes for 2; missing servers: start 3"],
   ["an empty server beside two whole ones", empty, beside(whole, whole), "lacks data; votes for 3; election", { nowMs: 200 }],
+  ["an empty server first hears a voter without weight", empty, beside(whole, whole).reverse(), "lacks data; votes for 2; election", { nowMs: 200, weightless: 3 }],
   ["the same before their votes are certain", empty, beside(whole, whole), "lacks data; until 200; election", { nowMs: 199 }],
   ["the same while one is in an earlier round", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole)], "lacks data; election", { nowMs: 200 }],
   ["the same among four, where that voter could be absent", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole, { electionEpoch: 2 }), looking(4, whole)], "lacks data; votes for 3; election", { nowMs: 200, voters: [1, 2, 3, 4] }],
@@ -156,6 +157,7 @@ const table: Row[] = [
   // Rule 8.
   ["it cannot lead, and is alone", whole, [], "ineligible; missing servers: start 2,3, else recover quorum 1", sick],
   ["the others have its txns", whole, beside(whole, whole), "ineligible; votes for 3; until 6000; election", sick],
+  ["it first hears a voter without weight", whole, beside(whole, whole).reverse(), "ineligible; votes for 2; until 6000; election", { ...sick, weightless: 3 }],
   ["a voter still tries to reach it", ahead, followed, "ineligible; until 21000; election", { ...unreachable, nowMs: 9000, waitsSinceMs: 0 }],
   ["that voter said so before it stepped down", ahead, followed, "ineligible; until 51000; missing servers: start 2,3, else recover quorum 1", { ...unreachable, nowMs: 30_000, idleSinceMs: 30_000 }],
   ["that voter is stuck", ahead, followed, "last resort; election", { ...unreachable, nowMs: 21_000 }],
@@ -209,7 +211,7 @@ test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, eve
     selfVotes: true,
     selfObserves: false,
     quorums,
-    weightOf: () => 1,
+    weightOf: (server: number) => server === changes?.weightless ? 0 : 1,
     configText,
   };
   const state = changes?.state ?? "LOOKING";
