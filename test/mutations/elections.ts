@@ -209,4 +209,11 @@ export const elections: readonly Mutation[] = [
     to: "",
     noticedBy: ["test/unit/replication/leader_role_test.ts"],
   },
+  {
+    bug: "an empty server votes for a server without weight",
+    file: "src/consensus/ballots.ts",
+    from: "    if (weightOf(vote.leader) === 0) continue;\n",
+    to: "",
+    noticedBy: ["weightless-heard-first"],
+  },
 ];
