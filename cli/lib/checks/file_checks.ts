@@ -6,6 +6,7 @@ import type { NoticeKind } from "../../../src/config/config_input.ts";
 import { describeConfigProblem } from "../../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import type { PurgeConfig, ServerConfig } from "../../../src/config/server_config.ts";
+import { purgeDefaults } from "../../../src/config/storage_config.ts";
 import { nodeDisk } from "../../../src/io/disk/node_disk.ts";
 import { formatLogFields } from "../../../src/io/stderr_log.ts";
 import { readNow } from "../../../src/storage/disk_work.ts";
@@ -213,7 +214,8 @@ function checkSpace(config: ServerConfig, add: AddFinding): void {
   const logBytesMax = savesSpace
     ? ignoreDiskError(() => readNow(nodeDisk, findLogBytesMax(dataDirsOf(config))))
     : undefined;
-  const needed = (savesSpace && snapshots.count >= 3 ? 1 : 2) * snapshots.newestBytes +
+  const needed =
+    (savesSpace && snapshots.count >= purgeDefaults.keepSnapshots ? 1 : 2) * snapshots.newestBytes +
     Math.min(storage.logPreallocateBytes, logBytesMax ?? Infinity);
   for (const directory of new Set([storage.dataDir, storage.dataLogDir])) {
     for (const path of findOldMovedDirectories(directory)) {
