@@ -42,10 +42,13 @@ export function countBallots({ membership, heard }: ElectionInput, votes: Votes)
       voters.includes(server) && (vote.state === "LOOKING" || (vote.state !== "OBSERVING" && isNew(vote)))
     ),
   );
-  // An observer's vote reveals nothing about its data, and neither does a vote for a former candidate.
+  // A vote reveals nothing about its sender's data if it is for nobody, as an observer's is, or for a server
+  // that cannot lead: one without weight, or a former candidate.
   const tellsOfData = (vote: Notification | undefined) => {
     if (vote === undefined) return false;
-    if (abstains(vote) || isForEmptyServer(vote)) return true;
+    if (abstains(vote)) return true;
+    if (weightOf(vote.leader) === 0) return false;
+    if (isForEmptyServer(vote)) return true;
     const candidate = cast.get(vote.leader);
     return vote.zxid >= 0 && vote.leader !== membership.self && !(candidate && abstains(candidate));
   };
@@ -54,8 +57,6 @@ export function countBallots({ membership, heard }: ElectionInput, votes: Votes)
     // Skip servers that already have a leader: this server may refuse that leader.
     if (vote.state !== "LOOKING") continue;
     if (abstains(vote) || vote.leader === membership.self || !tellsOfData(vote)) continue;
-    // No candidate would adopt this vote, and a server that has cast it cannot take it back in this round.
-    if (weightOf(vote.leader) === 0) continue;
     const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||
       (vote.electionEpoch === best.electionEpoch && beats(vote, best, weightOf));
     if (isBetter) best = copyVote(vote);

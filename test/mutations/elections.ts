@@ -212,7 +212,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "an empty server votes for a server without weight",
     file: "src/consensus/ballots.ts",
-    from: "    if (weightOf(vote.leader) === 0) continue;\n",
+    from: "    if (weightOf(vote.leader) === 0) return false;\n",
     to: "",
     noticedBy: ["weightless-heard-first"],
   },

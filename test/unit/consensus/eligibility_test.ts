@@ -93,6 +93,7 @@ const table: Row[] = [
   ["the same with initialize", dataOf("", { isDeclaredNew: true }), beside(whole), "lacks data; votes for 2; missing servers: start 3"],
   ["an empty server beside two whole ones", empty, beside(whole, whole), "lacks data; votes for 3; election", { nowMs: 200 }],
   ["an empty server first hears a voter without weight", empty, beside(whole, whole).reverse(), "lacks data; votes for 2; election", { nowMs: 200, weightless: 3 }],
+  ["a vote for a server of another member list hides its data", empty, [looking(3, dataOf("1a3")), looking(2, whole, { leader: 4, data: undefined })], "lacks data; election", { nowMs: 200, weightless: 4 }],
   ["the same before their votes are certain", empty, beside(whole, whole), "lacks data; until 200; election", { nowMs: 199 }],
   ["the same while one is in an earlier round", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole)], "lacks data; election", { nowMs: 200 }],
   ["the same among four, where that voter could be absent", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole, { electionEpoch: 2 }), looking(4, whole)], "lacks data; votes for 3; election", { nowMs: 200, voters: [1, 2, 3, 4] }],
